@@ -78,7 +78,7 @@ fn adapt_flag_of_serve(flag: Arg) -> Arg {
         ),
         "lockstep" => flag.help("The bot moves the clock itself; default: recognized by its requests"),
         "mirror_bots" => flag.hide(true).requires(Resettable::Reset).conflicts_with(Resettable::Reset),
-        "mirror" | "loops" | "own_clock" => flag.hide(true),
+        "feed" | "mirror" | "loops" | "own_clock" => flag.hide(true),
         _ => flag,
     }
 }

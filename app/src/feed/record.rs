@@ -8,13 +8,14 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 use cli_support::Signals;
 use feed::escaped::Escaped;
-use feed::shell::record::{RecordOptions, RecordingLine};
+use feed::shell::record::{RecordOptions, Recorder, RecordingLine};
 use feed::shell::tape::BackgroundRecorder;
 use feed::shell::{Failure, Listener};
 use protocol::FeedEvent;
 use protocol::feed::{FeedReason, FeedState};
 use tracing::{info, warn};
 
+use super::generated;
 use super::venues::{Venues, run};
 
 /// The interval between progress lines.
@@ -43,9 +44,20 @@ pub fn record(args: &Record, signals: &Signals, out: &mut impl Write) -> Result<
     let (file_bytes_max, total_bytes_max) = (args.file_mib * MIB, args.total_mib * MIB);
     ensure!(total_bytes_max >= 2 * file_bytes_max, "--total-mib is to have room for two files");
     // Validate the options before a file is created.
-    args.venues.options()?;
+    let feed = args.venues.options()?;
     let venues = Venues { refresh_ns: SNAPSHOT_EVERY_NS, ..args.venues.clone() };
     let options = RecordOptions { file_bytes_max, total_bytes_max };
+    let is_generated =
+        feed.markets.iter().all(|market| generated::api_of(market.venue.name()).is_some());
+    if let Some(seconds) = args.venues.seconds.filter(|_| is_generated) {
+        let cannot_write = || format!("cannot write {}", args.out.display());
+        let mut recorder = Recorder::create(&args.out, options).with_context(cannot_write)?;
+        let path = recorder.path().to_owned();
+        let written = generated::record(&feed, seconds, &mut recorder, signals);
+        recorder.finish().with_context(cannot_write)?;
+        writeln!(out, "{} generated messages of {seconds} s are in {}", written?, path.display())?;
+        return Ok(true);
+    }
     let tape = BackgroundRecorder::create(&args.out, options)
         .with_context(|| format!("cannot write {}", args.out.display()))?;
     let listener = RecordingListener {

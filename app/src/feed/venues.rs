@@ -22,6 +22,8 @@ use marketdata::FEED_SOURCES_MAX;
 
 use cli_support::Signals;
 
+use super::generated;
+
 /// How often the loop checks whether it has to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -114,11 +116,16 @@ impl Venues {
         let (ws_urls, rest_urls) =
             (self.of_venues("ws-url", &self.ws_url)?, self.of_venues("rest-url", &self.rest_url)?);
         self.check_symbols()?;
+        let generated = self.venues.iter().filter(|name| generated::api_of(name).is_some()).count();
+        ensure!(
+            generated == 0 || generated == self.venues.len(),
+            "generated prices would enter the consolidated book of real venues: follow only one of the two kinds"
+        );
         let mut markets = Vec::new();
         for (at, name) in self.venues.iter().enumerate() {
             ensure!(!self.venues[..at].contains(name), "--venue {name} is given twice");
             let symbols = self.symbols_of(name);
-            let settings = VenueSettings {
+            let mut settings = VenueSettings {
                 // A recording keeps all levels of its snapshots.
                 levels_kept: if self.refresh_ns > 0 { 0 } else { self.session().depth_max },
                 has_quotes: self.refresh_ns > 0,
@@ -129,7 +136,9 @@ impl Venues {
                 version: self.bitget_version.clone(),
                 channel: self.bitget_channel.clone(),
             };
-
+            if let Some(api) = generated::api_of(name) {
+                generated::add_addresses(api, &mut settings)?;
+            }
             ensure!(!symbols.is_empty(), "--venue {name} has no --symbol");
             markets.push(Market { venue: venue(name, &settings)?, symbols });
         }
@@ -141,7 +150,10 @@ impl Venues {
         Ok(FeedOptions {
             markets,
             session: self.session(),
-            net: NetOptions { proxy: self.proxy.clone(), certificates: self.certificates.clone() },
+            net: NetOptions {
+                proxy: self.proxy.clone().filter(|_| generated == 0),
+                certificates: self.certificates.clone(),
+            },
             http: HttpOptions::default(),
             backoff: feed::shell::backoff::BackoffOptions::default(),
             seed: now_ns() ^ u64::from(std::process::id()),

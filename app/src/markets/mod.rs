@@ -30,6 +30,10 @@ use synthetic::ShapeFlags;
 #[command(next_help_heading = "Backtesting and paper trading")]
 #[command(group(ArgGroup::new("source").args(["mirror", "market"])))]
 pub struct Markets {
+    /// Serve other venues' order books and their imbalance: BTCUSDT is at Binance and Bitget, `generated` needs no
+    /// network, and VENUE:SYMBOL names one book
+    #[arg(long, value_name = "BOOK,…", value_delimiter = ',')]
+    pub feed: Vec<String>,
     /// Paper trade against a live order book, as in binance:BTCUSDT; may be repeated
     #[arg(long, value_name = "VENUE:SYMBOL")]
     pub mirror: Vec<String>,

@@ -18,6 +18,7 @@ use super::sources::Sources;
 use super::views::Rebuild;
 use super::{certificate, demo, descriptors, publishing, web_ui};
 use crate::commands::load;
+use crate::feed::generated::expand_source;
 use crate::generated::symbols::{DemoMarket, Pair};
 use crate::markets::Markets;
 use crate::{arguments, demo_account};
@@ -65,6 +66,7 @@ impl<'a> Startup<'a> {
             settings.set.push(format!("server.listen={listen}"));
         }
         let mut config = load(&settings, None)?;
+        config.local.feed.sources.extend(markets.feed.iter().flat_map(|book| expand_source(book)));
         if args.demo && !config.is_given("limits.retention_bytes_max") {
             config.local.retention_bytes_max = demo::RETENTION_BYTES.into();
         }

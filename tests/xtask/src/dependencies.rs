@@ -42,6 +42,7 @@ const ROWS: &[Row] = &[
     ),
     row("marketdata/generator", "generator", "protocol"),
     row("marketdata/views", "marketdata", "protocol history-files generator"),
+    row("marketdata/mock-venue", "mock-venue", "protocol generator marketdata"),
     row("marketdata/feed", "feed", "protocol json-scan store bus marketdata"),
     row("marketdata/mirror", "mirror", "protocol platform bus marketdata feed"),
     row("marketdata/itch", "itch", "protocol platform cli-support tls status store bus marketdata"),
@@ -168,7 +169,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench xtask inspect recordings certify drill soak pnl backtest sbe json-scan doctor",
+        "outcry config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench xtask inspect recordings certify drill soak pnl backtest sbe json-scan doctor mock-venue",
     ),
     (
         "anyhow",

@@ -1,0 +1,131 @@
+//! The two generated venues as sources of a feed: their server in this process, and recordings of them.
+
+use std::sync::OnceLock;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use cli_support::Signals;
+use feed::adapter::{GENERATED_A, GENERATED_B};
+use feed::escaped::Escaped;
+use feed::shell::FeedOptions;
+use feed::shell::record::{Recorder, RecordingLine};
+use feed::shell::venues::VenueSettings;
+use mock_venue::{Api, Market, MockVenue, ORIGIN, Recorded, STEP_NS, ServerOptions};
+use protocol::SECOND_NS;
+use tracing::info;
+
+/// In a recording, in place of the address of a server.
+const HOST: &str = "generated.invalid";
+const PROGRESS_STEPS: u64 = 3_600 * SECOND_NS / STEP_NS;
+
+/// Returns `None` for a real venue.
+pub(super) fn api_of(venue: &str) -> Option<Api> {
+    match venue {
+        GENERATED_A => Some(Api::Binance),
+        GENERATED_B => Some(Api::Bitget),
+        _ => None,
+    }
+}
+
+/// Expands an entry of `--feed`: a symbol alone is at Binance and Bitget, and `generated:SYMBOL` at both generated venues.
+pub(crate) fn expand_source(source: &str) -> Vec<String> {
+    let at = |venues: [&str; 2], symbol| venues.map(|venue| format!("{venue}:{symbol}")).to_vec();
+    match source.split_once(':') {
+        None if source == "generated" => at([GENERATED_A, GENERATED_B], "BTCUSDT"),
+        None => at(["binance", "bitget"], source),
+        Some(("generated", symbol)) => at([GENERATED_A, GENERATED_B], symbol),
+        Some(_) => vec![source.to_owned()],
+    }
+}
+
+/// Gives a generated venue the addresses that it lacks. Their server runs until the process ends.
+pub(super) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()> {
+    static SERVER: OnceLock<MockVenue> = OnceLock::new();
+    if settings.ws_url.is_some() && settings.rest_url.is_some() {
+        return Ok(());
+    }
+    let server = match SERVER.get() {
+        Some(server) => server,
+        None => {
+            let options = ServerOptions { delay: Duration::ZERO, has_candles: true };
+            let started = MockVenue::start(options).context("cannot serve the generated venues")?;
+            SERVER.get_or_init(|| started)
+        }
+    };
+    settings.ws_url.get_or_insert_with(|| server.ws_url(api));
+    settings.rest_url.get_or_insert_with(|| server.rest_url());
+    Ok(())
+}
+
+/// Writes the first seconds of generated venues without waiting for them. Returns the number of lines.
+pub(super) fn record(
+    options: &FeedOptions,
+    seconds: u64,
+    recorder: &mut Recorder,
+    signals: &Signals,
+) -> Result<u64> {
+    let first_step = ORIGIN.0 / STEP_NS;
+    let mut sources = Vec::new();
+    for (connection, market) in (0..).zip(&options.markets) {
+        let venue = market.venue.name();
+        let api = api_of(venue).context("a real venue")?;
+        let symbols = &market.symbols.join(",");
+        let url = &format!("ws://{HOST}");
+        recorder.write(
+            ORIGIN.0,
+            &RecordingLine::Open { connection, venue, market: "spot", symbols, url },
+        )?;
+        for symbol in &market.symbols {
+            let market = Market::new(api, symbol).with_context(|| {
+                format!(
+                    "{venue} has no {}: a symbol ends with a usual quote asset, as BTCUSDT does",
+                    Escaped(symbol)
+                )
+            })?;
+            sources.push((connection, mock_venue::recorded(market, first_step)));
+        }
+    }
+    let mut lines = 0;
+    for step in 0..=seconds.saturating_mul(SECOND_NS / STEP_NS) {
+        ensure!(!signals.stop.load(Ordering::Acquire), "stopped, so the recording is shorter");
+        if step > PROGRESS_STEPS && step % PROGRESS_STEPS == 1 {
+            info!("{} hours are written", step / PROGRESS_STEPS);
+        }
+        let time = ORIGIN.0 + step * STEP_NS;
+        for (connection, source) in &mut sources {
+            for received in source.next().into_iter().flatten() {
+                write(recorder, time, *connection, &received)?;
+                lines += 1;
+            }
+        }
+    }
+    Ok(lines)
+}
+
+fn write(
+    recorder: &mut Recorder,
+    time: u64,
+    connection: u32,
+    received: &Recorded,
+) -> std::io::Result<()> {
+    match received {
+        Recorded::Message(text) => {
+            recorder.write(time, &RecordingLine::Text { connection, text: text.as_bytes() })
+        }
+        Recorded::Response { path, body } => {
+            let url = &format!("http://{HOST}{path}");
+            let body = body.as_bytes();
+            recorder.write(
+                time,
+                &RecordingLine::Response {
+                    connection,
+                    status: 200,
+                    retry_after_s: None,
+                    url,
+                    body,
+                },
+            )
+        }
+    }
+}

@@ -1,0 +1,17 @@
+//! Two generated venues, one with Binance's market data API and one with Bitget's (docs/reference/feed.md).
+//!
+//! Their books are a pure function of the symbol and the time. So every process serves the same ones, and a check can
+//! compute what a mirror should have had.
+
+mod binance;
+mod bitget;
+mod market;
+mod recording;
+mod server;
+
+#[cfg(test)]
+mod tests;
+
+pub use market::{Api, Book, Market, ORIGIN, STEP_NS, Trade};
+pub use recording::{Recorded, recorded};
+pub use server::{MockVenue, ServerOptions};

@@ -1,0 +1,241 @@
+//! The book and the trades of one symbol at one generated venue.
+//!
+//! The prices are those of the demo's generator. The sizes come from other random numbers, so the imbalance predicts
+//! nothing.
+
+use std::collections::BTreeMap;
+
+use generator::{GeneratedCandle, Listing, PricePath};
+use marketdata::Interval;
+use protocol::hash::hash_bytes;
+use protocol::instrument::{AssetName, Symbol};
+use protocol::price_model::PriceModel;
+use protocol::random::Random;
+use protocol::{
+    InstrumentDefinition, MILLISECOND_NS, Price, Quantity, SCALE, SECOND_NS, Side, Stamp,
+};
+
+/// The book changes once in each step. The number of the step since 1970 is the id of that update.
+pub const STEP_NS: u64 = 100 * MILLISECOND_NS;
+/// 2025-01-01, when each symbol has the generator's starting price.
+pub const ORIGIN: Stamp = Stamp(1_735_689_600 * SECOND_NS);
+
+const SEED: u64 = 7;
+const QUOTES: [&str; 7] = ["USDT", "USDC", "FDUSD", "EUR", "BTC", "ETH", "BNB"];
+const LEVELS: usize = 120;
+/// The levels behind the best one are this part of the starting price apart, or else one tick.
+const SPACING_DIVISOR: u64 = 50_000;
+const STEPS_PER_TRADE: u64 = 2;
+/// A level keeps its size for a number of steps in this range.
+const SIZE_STEPS: (u64, u64) = (3, 30);
+/// The sizes of one side grow at the cost of the other by up to this many percent, before they are squared.
+const PRESSURE_MAX: u64 = 65;
+const PRESSURE_STEPS: u64 = 80;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Api {
+    Binance,
+    Bitget,
+}
+
+/// Each side begins with its best level.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Book {
+    pub bids: Vec<(Price, Quantity)>,
+    pub asks: Vec<(Price, Quantity)>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Trade {
+    pub id: u64,
+    pub taker: Side,
+    pub price: Price,
+    pub quantity: Quantity,
+}
+
+#[derive(Debug, Clone)]
+pub struct Market {
+    pub(crate) api: Api,
+    pub(crate) definition: InstrumentDefinition,
+    pub(crate) listing: Listing,
+    path: PricePath,
+    seed: u64,
+    /// A multiple of the tick.
+    spacing: u64,
+}
+
+/// The independent sequences of random numbers.
+#[derive(Clone, Copy)]
+enum Purpose {
+    Offset,
+    Pressure,
+    Period,
+    Size,
+    Trade,
+}
+
+impl Market {
+    /// Returns `None` unless the symbol is a base asset and a usual quote asset.
+    pub fn new(api: Api, symbol: &str) -> Option<Market> {
+        let split = |quote| Some((symbol.strip_suffix(quote)?, quote));
+        let (base, quote) = QUOTES.into_iter().find_map(split)?;
+        if base.is_empty()
+            || !base.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
+        {
+            return None;
+        }
+        let listing = Listing::of(base, quote, false);
+        let [base, quote] = [AssetName::new(base).ok()?, AssetName::new(quote).ok()?];
+        let mut definition = InstrumentDefinition::open(Symbol::new(symbol).ok()?, base, quote);
+        definition.reference_price = listing.price;
+        definition.filters.lot_size.step = listing.step;
+        let model = PriceModel {
+            seed: SEED,
+            origin: ORIGIN,
+            price: listing.price,
+            time: ORIGIN,
+            tick: listing.tick,
+            step: listing.step,
+            volume_per_second: generator::volume_per_second(&definition),
+            volatility: SCALE,
+            trend: 0,
+            has_book: true,
+        };
+        Some(Market {
+            api,
+            path: PricePath::new(model, &definition),
+            seed: hash_bytes(symbol.as_bytes(), api as u64),
+            spacing: (listing.price.0 / SPACING_DIVISOR / listing.tick.0).max(1) * listing.tick.0,
+            definition,
+            listing,
+        })
+    }
+
+    pub(crate) fn symbol(&self) -> &str {
+        self.definition.symbol.as_str()
+    }
+
+    fn random(&self, purpose: Purpose, first: u64, second: u64) -> Random {
+        let words = [purpose as u64, first, second].map(u64::to_le_bytes);
+        Random::new(hash_bytes(words.as_flattened(), self.seed))
+    }
+
+    /// The second venue differs from the first by up to two levels.
+    pub(crate) fn best_bid(&self, step: u64) -> Price {
+        let time = Stamp(step * STEP_NS);
+        let price = self.path.price(time);
+        if self.api == Api::Binance {
+            return price;
+        }
+        let tick = self.listing.tick.0;
+        let ticks_max = 2 * self.spacing / tick;
+        let ticks = self.random(Purpose::Offset, time.0 / SECOND_NS, 0).between(0, 2 * ticks_max);
+        Price((price.0 + ticks * tick).saturating_sub(ticks_max * tick).max(tick))
+    }
+
+    pub fn book(&self, step: u64) -> Book {
+        let bid = self.best_bid(step).0;
+        let ask = bid + self.listing.tick.0;
+        let below = (1..=(bid - 1) / self.spacing).rev().map(|line| line * self.spacing);
+        let above = (ask / self.spacing + 1..).map(|line| line * self.spacing);
+        let level = |side, price| (Price(price), self.size(side, price, step));
+        Book {
+            bids: [bid]
+                .into_iter()
+                .chain(below)
+                .take(LEVELS)
+                .map(|price| level(Side::Buy, price))
+                .collect(),
+            asks: [ask]
+                .into_iter()
+                .chain(above)
+                .take(LEVELS)
+                .map(|price| level(Side::Sell, price))
+                .collect(),
+        }
+    }
+
+    fn size(&self, side: Side, price: u64, step: u64) -> Quantity {
+        let mut of_price = self.random(Purpose::Period, price, 0);
+        let period = of_price.between(SIZE_STEPS.0, SIZE_STEPS.1);
+        let changed = step - (step + of_price.below(period)) % period;
+        let bid_percent = self.bid_percent(changed);
+        let percent = if side == Side::Buy { bid_percent } else { 200 - bid_percent };
+        let share = self.random(Purpose::Size, price, changed).between(20, 400);
+        self.part_of_volume(percent * percent * share)
+    }
+
+    /// Moves in straight lines between random values around 100.
+    fn bid_percent(&self, step: u64) -> u64 {
+        let value = |point| {
+            self.random(Purpose::Pressure, point, 0).between(100 - PRESSURE_MAX, 100 + PRESSURE_MAX)
+        };
+        let point = step / PRESSURE_STEPS;
+        let passed = step % PRESSURE_STEPS;
+        (value(point) * (PRESSURE_STEPS - passed) + value(point + 1) * passed) / PRESSURE_STEPS
+    }
+
+    /// This many millionths of the volume of an average second, and at least one lot.
+    fn part_of_volume(&self, millionths: u64) -> Quantity {
+        let lot = self.listing.step.0;
+        let lots = u128::from(self.path.model().volume_per_second.0 / lot) * u128::from(millionths)
+            / 1_000_000;
+        Quantity((lots as u64).clamp(1, self.listing.quantity_max.0 / lot) * lot)
+    }
+
+    /// The trade that precedes the update of this step. It is at the best price of the book before.
+    pub fn trade(&self, step: u64) -> Option<Trade> {
+        if !step.is_multiple_of(STEPS_PER_TRADE) {
+            return None;
+        }
+        let mut random = self.random(Purpose::Trade, step, 0);
+        let taker = random.pick(Side::ALL);
+        let spread = if taker == Side::Buy { self.listing.tick.0 } else { 0 };
+        Some(Trade {
+            id: step / STEPS_PER_TRADE,
+            taker,
+            price: Price(self.best_bid(step - 1).0 + spread),
+            quantity: self.part_of_volume(random.between(10_000, 390_000)),
+        })
+    }
+
+    /// The last candles that have opened by `end`, with their open times. The newest ends at `now`.
+    pub(crate) fn candles(
+        &self,
+        interval: Interval,
+        count: usize,
+        end: Stamp,
+        now: Stamp,
+    ) -> Vec<(Stamp, GeneratedCandle)> {
+        let earlier = |open: &Stamp| Some(interval.open_time(Stamp(open.0.checked_sub(1)?), 0));
+        let opens = std::iter::successors(Some(interval.open_time(end.min(now), 0)), earlier);
+        let opens = opens.take_while(|open| *open >= ORIGIN).take(count);
+        let candle = |open| (open, self.path.candle(open, interval.next_open(open, 0).min(now)));
+        let mut candles = Vec::from_iter(opens.map(candle));
+        candles.reverse();
+        candles
+    }
+}
+
+impl Book {
+    /// The levels that differ from an earlier book. A removed one has the quantity 0.
+    pub(crate) fn changes_since(&self, before: &Book) -> Book {
+        let changes = |now: &[(Price, Quantity)], before: &[(Price, Quantity)]| {
+            let mut removed = BTreeMap::from_iter(before.iter().copied());
+            let mut changed = now.to_vec();
+            changed.retain(|(price, quantity)| removed.remove(price) != Some(*quantity));
+            changed.extend(removed.into_keys().map(|price| (price, Quantity::ZERO)));
+            changed
+        };
+        Book { bids: changes(&self.bids, &before.bids), asks: changes(&self.asks, &before.asks) }
+    }
+}
+
+/// Levels as both venues write them.
+pub(crate) fn level_texts(levels: &[(Price, Quantity)]) -> Vec<[String; 2]> {
+    levels.iter().map(|(price, quantity)| [price.to_string(), quantity.to_string()]).collect()
+}
+
+pub(crate) fn milliseconds(step: u64) -> u64 {
+    step * (STEP_NS / MILLISECOND_NS)
+}

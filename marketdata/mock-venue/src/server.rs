@@ -1,0 +1,231 @@
+//! A server on loopback with the routes and streams that the feed's adapters use. One port has both venues.
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::thread;
+use std::time::{Duration, UNIX_EPOCH};
+
+use axum::Router;
+use axum::extract::ws::{Message, WebSocket};
+use axum::extract::{State, WebSocketUpgrade};
+use axum::http::{StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use axum::serve::ListenerExt;
+use marketdata::Interval;
+use protocol::{MILLISECOND_NS, Stamp};
+use serde_json::{Value, json};
+use tokio::sync::oneshot;
+
+use crate::market::{Api, Market, STEP_NS};
+use crate::recording::Subscription;
+use crate::{binance, bitget};
+
+const BITGET_STREAM_PATH: &str = "/v2/ws/public";
+const ROWS_MAX: usize = 5_000;
+/// The most symbols of one connection.
+const SUBSCRIPTIONS_MAX: usize = 100;
+const UNKNOWN_SYMBOL: &str = "a generated symbol ends with a usual quote asset, as BTCUSDT does";
+
+#[derive(Debug, Clone, Copy)]
+pub struct ServerOptions {
+    /// How late its data is, as on a long way.
+    pub delay: Duration,
+    pub has_candles: bool,
+}
+
+/// A running server. It stops when this is dropped.
+#[derive(Debug)]
+pub struct MockVenue {
+    address: SocketAddr,
+    _stop: oneshot::Sender<()>,
+}
+
+impl MockVenue {
+    pub fn start(options: ServerOptions) -> io::Result<MockVenue> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        listener.set_nonblocking(true)?;
+        let address = listener.local_addr()?;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let (stop, stopped) = oneshot::channel();
+        let router = Router::new()
+            .route("/stream", get(stream_of_binance))
+            .route(BITGET_STREAM_PATH, get(stream_of_bitget))
+            .fallback(rest)
+            .with_state(options);
+        let serve = async move {
+            let listener = tokio::net::TcpListener::from_std(listener)?;
+            let listener = listener.tap_io(|socket| drop(socket.set_nodelay(true)));
+            tokio::select! {
+                served = axum::serve(listener, router) => served,
+                _ = stopped => Ok(()),
+            }
+        };
+        thread::Builder::new()
+            .name("mock venue".to_owned())
+            .spawn(move || runtime.block_on(serve))?;
+        Ok(MockVenue { address, _stop: stop })
+    }
+
+    pub fn ws_url(&self, api: Api) -> String {
+        let path = if api == Api::Bitget { BITGET_STREAM_PATH } else { "" };
+        format!("ws://{}{path}", self.address)
+    }
+
+    pub fn rest_url(&self) -> String {
+        format!("http://{}", self.address)
+    }
+}
+
+fn since_1970() -> Duration {
+    UNIX_EPOCH.elapsed().unwrap_or_default()
+}
+
+impl ServerOptions {
+    /// The time of the newest data that a client can have.
+    fn now(&self) -> Stamp {
+        Stamp(since_1970().saturating_sub(self.delay).as_nanos() as u64)
+    }
+}
+
+fn parameter<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
+    uri.query()?.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
+}
+
+async fn rest(State(options): State<ServerOptions>, uri: Uri) -> Response {
+    match respond(options, &uri) {
+        Ok(body) => body.to_string().into_response(),
+        Err(reason) => (StatusCode::BAD_REQUEST, reason).into_response(),
+    }
+}
+
+fn respond(options: ServerOptions, uri: &Uri) -> Result<Value, &'static str> {
+    if uri.path().ends_with("/time") {
+        return Ok(json!({ "serverTime": since_1970().as_millis() as u64 }));
+    }
+    let api = if uri.path().starts_with("/api/v2/") { Api::Bitget } else { Api::Binance };
+    let symbol = parameter(uri, "symbol").unwrap_or_default();
+    let market = Market::new(api, symbol).ok_or(UNKNOWN_SYMBOL)?;
+    let now = options.now();
+    let step = now.0 / STEP_NS;
+    let number = |name| parameter(uri, name).and_then(|text| text.parse::<u64>().ok());
+    let limit = number("limit").map_or(ROWS_MAX, |limit| ROWS_MAX.min(limit as usize));
+    let end = number("endTime").map_or(now, |ms| Stamp(ms.saturating_mul(MILLISECOND_NS)));
+    let candles =
+        |interval| market.candles(interval, if options.has_candles { limit } else { 0 }, end, now);
+    let price = market.best_bid(step).to_string();
+    Ok(match uri.path() {
+        binance::DESCRIPTION_PATH => binance::description(&market),
+        binance::SNAPSHOT_PATH => binance::snapshot(&market, step, limit),
+        "/api/v3/ticker/price" => json!({ "symbol": symbol, "price": price }),
+        "/api/v3/klines" => {
+            let interval =
+                parameter(uri, "interval").and_then(Interval::parse).ok_or("no such interval")?;
+            candles(interval)
+                .iter()
+                .map(|(open, candle)| binance::candle(interval, *open, candle))
+                .collect()
+        }
+        bitget::DESCRIPTION_PATH => bitget::description(&market),
+        "/api/v2/spot/market/tickers" => {
+            bitget::response(&json!([{ "symbol": symbol, "lastPr": price }]))
+        }
+        "/api/v2/spot/market/candles" => {
+            let interval = parameter(uri, "granularity")
+                .and_then(bitget::interval)
+                .ok_or("no such granularity")?;
+            bitget::response(
+                &candles(interval)
+                    .iter()
+                    .map(|(open, candle)| bitget::candle(*open, candle))
+                    .collect(),
+            )
+        }
+        _ => return Err("no such route"),
+    })
+}
+
+async fn stream_of_binance(
+    State(options): State<ServerOptions>,
+    uri: Uri,
+    upgrade: WebSocketUpgrade,
+) -> Response {
+    let mut connection = Connection::new(options);
+    let streams = parameter(&uri, "streams").unwrap_or_default().split('/');
+    let symbols = streams.filter_map(|stream| stream.strip_suffix("@depth@100ms"));
+    let markets = symbols.filter_map(|symbol| Market::new(Api::Binance, &symbol.to_uppercase()));
+    markets.for_each(|market| connection.subscribe(market));
+    upgrade.on_upgrade(|socket| async { drop(connection.serve(socket).await) })
+}
+
+async fn stream_of_bitget(
+    State(options): State<ServerOptions>,
+    upgrade: WebSocketUpgrade,
+) -> Response {
+    upgrade
+        .on_upgrade(move |socket| async move { drop(Connection::new(options).serve(socket).await) })
+}
+
+struct Connection {
+    options: ServerOptions,
+    subscriptions: Vec<Subscription>,
+    /// The last step whose messages were sent.
+    step: u64,
+}
+
+impl Connection {
+    fn new(options: ServerOptions) -> Connection {
+        Connection { options, subscriptions: Vec::new(), step: options.now().0 / STEP_NS }
+    }
+
+    fn subscribe(&mut self, market: Market) {
+        self.subscriptions.retain(|known| known.market.symbol() != market.symbol());
+        if self.subscriptions.len() < SUBSCRIPTIONS_MAX {
+            self.subscriptions.push(Subscription::after(market, self.step));
+        }
+    }
+
+    async fn serve(mut self, mut socket: WebSocket) -> Result<(), axum::Error> {
+        loop {
+            let early_ns = ((self.step + 1) * STEP_NS).saturating_sub(self.options.now().0);
+            let texts = tokio::select! {
+                received = socket.recv() => match received.transpose()? {
+                    None | Some(Message::Close(_)) => return Ok(()),
+                    Some(Message::Text(text)) => self.handle_request_of_bitget(&text),
+                    Some(_) => Vec::new(),
+                },
+                () = tokio::time::sleep(Duration::from_nanos(early_ns)) => self.next_step(),
+            };
+            for text in texts {
+                socket.send(Message::text(text)).await?;
+            }
+        }
+    }
+
+    fn next_step(&mut self) -> Vec<String> {
+        self.step += 1;
+        let messages =
+            self.subscriptions.iter_mut().flat_map(|subscription| subscription.messages(self.step));
+        messages.map(|message| message.to_string()).collect()
+    }
+
+    /// A subscription to a book includes its trades. An `unsubscribe` is ignored, because a `subscribe` follows it.
+    fn handle_request_of_bitget(&mut self, text: &str) -> Vec<String> {
+        let Ok(request) = serde_json::from_str::<Value>(text) else {
+            return vec!["pong".to_owned()];
+        };
+        let arguments = request["args"].as_array().filter(|_| request["op"] == "subscribe");
+        let books =
+            arguments.into_iter().flatten().filter(|argument| argument["channel"] == "books");
+        let respond = |argument: &Value| {
+            let symbol = argument["instId"].as_str().unwrap_or_default();
+            let Some(market) = Market::new(Api::Bitget, symbol) else {
+                return json!({ "event": "error", "arg": argument, "code": 30001, "msg": UNKNOWN_SYMBOL });
+            };
+            let snapshot = bitget::snapshot(&market, self.step);
+            self.subscribe(market);
+            snapshot
+        };
+        books.map(respond).map(|response| response.to_string()).collect()
+    }
+}
