@@ -33,12 +33,13 @@ const DOWNLOADS_MAX: usize = 2;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const STATUS_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Starts the downloads, and waits for the first of each listing. `pasts` gets the index of a listing and its
-/// history, at most twice for each. `listings` must be in the order of the options.
+/// Starts the downloads, and if the venues are reachable waits for the first of each listing. `pasts` gets the index
+/// of a listing and its history, at most twice for each. `listings` must be in the order of the options.
 pub(crate) fn download(
     options: FeedOptions,
     listings: Vec<Listing>,
     (status, pasts): (Arc<MirrorStatus>, Sender<(usize, Past)>),
+    is_reachable: bool,
     signals: &Signals,
 ) -> Result<()> {
     let net = Net::new(&options.net)?;
@@ -59,6 +60,9 @@ pub(crate) fn download(
         .name("candles".to_owned())
         .spawn(run)
         .context("cannot start a thread")?;
+    if !is_reachable {
+        return Ok(());
+    }
     info!("downloading the candle history");
     let began = Instant::now();
     while pending.load(Ordering::Acquire) > 0 && !signals.stop.load(Ordering::Acquire) {

@@ -2,6 +2,7 @@
 
 pub(crate) mod generated;
 pub(crate) mod history;
+pub(crate) mod known_sources;
 pub(crate) mod mirroring;
 mod read;
 mod record;

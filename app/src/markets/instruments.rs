@@ -117,9 +117,10 @@ fn by_grid(listing: &Listing, mut open: InstrumentDefinition) -> InstrumentDefin
     InstrumentDefinition { default_stp_mode: StpMode::ExpireMaker, ..open }
 }
 
-/// Makes these instruments mirrors, initially suspended, and ends the other mirrors of an earlier run.
+/// Makes these instruments mirrors, initially suspended, and ends the other mirrors of an earlier run. Earlier
+/// commands have `ended` some mirrors of the state.
 pub(crate) fn plan(
-    of_sources: &[InstrumentDefinition],
+    (of_sources, ended): (&[InstrumentDefinition], &BTreeSet<Symbol>),
     generated: &GeneratedBooks,
     (configured, demo): (&Venue, Option<&Venue>),
     state: &VenueState,
@@ -130,7 +131,10 @@ pub(crate) fn plan(
     let mirrored = [of_sources, &generated.all].concat();
     let symbols: BTreeSet<Symbol> = of_sources.iter().map(|it| it.symbol).collect();
     let continued = BTreeSet::from_iter(generated.all.iter().map(|definition| definition.symbol));
-    for (&symbol, &policy) in state.mirrors.iter().filter(|(symbol, _)| !continued.contains(symbol))
+    for (&symbol, &policy) in state
+        .mirrors
+        .iter()
+        .filter(|(symbol, _)| !continued.contains(symbol) && !ended.contains(symbol))
     {
         let reason = Text::new("the exchange has started")?;
         commands.push(match symbols.contains(&symbol) {
@@ -155,7 +159,7 @@ pub(crate) fn plan(
         let given = given.map(|it| changes.mirror(symbol, it.policy)).transpose()?;
         let current = state.mirrors.get(&symbol).copied();
         let policy = given.or(current).unwrap_or(MirrorPolicy::CONSERVATIVE);
-        if current != Some(policy) {
+        if current != Some(policy) || ended.contains(&symbol) {
             commands.push(SetMirror { envelope, symbol, account, policy }.into());
         }
     }

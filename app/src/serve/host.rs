@@ -13,7 +13,7 @@ use gateway_core::state::host::{
     NodeStatus, PerformanceQuery, ReportState, Secrets, StageTimer,
 };
 use inspect::explain;
-use marketdata::mirror::{ClockCallback, ClockRequest, InlineReader, ClockState, Fidelity};
+use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
 use mirror::MirrorStatus;
 use node::seal::Sealer;
 use node::{NodeHandle, StageTimes};

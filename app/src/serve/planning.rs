@@ -14,7 +14,7 @@ use tracing::info;
 use super::demo_tls::Ed25519Key;
 use super::sources::is_mirrored;
 use super::start::Startup;
-use super::{demo, link};
+use super::{demo, link, source_change};
 use crate::demo_account;
 use crate::generated::plan::{self as generated, GeneratedBooks};
 use crate::markets::instruments;
@@ -88,8 +88,11 @@ impl Startup<'_> {
         let mirrored = self.sources.as_ref().map_or(&[][..], |sources| &sources.instruments);
         let venues = (&self.config.venue, demo.as_ref().map(|demo| &demo.venue));
         let (models, books) = self.plan_generated(venues, state);
+        let source_changes = source_change::plan(self.sources.as_ref(), state);
+        commands.extend(source_changes.commands);
         commands.extend(models);
-        commands.extend(instruments::plan(mirrored, &books, venues, state, &mut changes)?);
+        let ended = &source_changes.ended;
+        commands.extend(instruments::plan((mirrored, ended), &books, venues, state, &mut changes)?);
         if !self.is_single_node() {
             commands.retain(|it| !self.is_left_to_leader(it, state));
         }

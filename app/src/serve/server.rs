@@ -88,6 +88,11 @@ impl Server {
                 Ok(joined) => joined,
                 Err(error) => return Err(pipeline.abort(error)),
             };
+        if let Some(known) = start.sources.as_ref().and_then(|sources| sources.known.as_ref())
+            && let Err(error) = known.write(start.data())
+        {
+            warn!("{error:#}: the next start needs the mirrored venues");
+        }
         let mirrors = mirrors.zip(start.sources.as_ref());
         let mirror_feed = mirrors.as_ref().and_then(|(it, sources)| it.mirror_feed(sources));
         let view_snapshots = pipeline.start_view_snapshots(start);

@@ -1,6 +1,7 @@
 //! The markets that `serve` mirrors or plays. They are resolved before the data folder is touched.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
@@ -16,12 +17,14 @@ use inspect::point_in_time::utc;
 use marketdata::{ContractPast, Past, PastLimits};
 use mirror::{MirrorStatus, Rounds};
 use node::offline::Folder;
+use protocol::instrument::Symbol;
 use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Stamp};
 use recordings::Recording;
 use tracing::{info, warn};
 
 use crate::arguments;
+use crate::feed::known_sources::KnownSources;
 use crate::feed::rules::{self, WatchedSymbol};
 use crate::feed::{history, mirroring};
 use crate::logging::banner;
@@ -56,6 +59,10 @@ pub(super) struct Sources {
     pub(super) contract_pasts: Vec<ContractPast>,
     /// For each listing of generated prices, the model of its history.
     pub(super) models: Vec<PriceModel>,
+    /// `None` for a recording.
+    pub(super) known: Option<KnownSources>,
+    /// The live mirrors that followed another venue at the last start.
+    pub(super) replaced: BTreeSet<Symbol>,
 }
 
 impl Sources {
@@ -91,9 +98,17 @@ impl Sources {
         let (mut span, mut recording, mut first_marks) = (None, None, Vec::new());
         let mut models = Vec::new();
         let mut generated_instruments = None;
+        let known_before = KnownSources::read(&config.local.data_directory);
+        let mut known = None;
+        let mut is_reachable = true;
         let listings = if is_live {
             let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
-            let described = mirroring::listings(&markets.mirror, &options)?;
+            let described = mirroring::listings(&markets.mirror, &options).or_else(|error| {
+                let Some(known) = known_before.listings(&options) else { return Err(error) };
+                warn!("{error:#}. The exchange starts with the rules of its last start, and keeps trying");
+                is_reachable = false;
+                Ok(known)
+            })?;
             venues.insert((options, described)).1.iter().map(|it| it.0.clone()).collect()
         } else {
             prepare_recorded(args, markets, config)?;
@@ -159,6 +174,7 @@ impl Sources {
         }
         let mirror_status = Arc::new(MirrorStatus::new(&listed, is_live)?);
         if let Some((venues, described)) = venues {
+            known = Some(KnownSources::of(&described, &instruments));
             let watched = described.into_iter().zip(&defined).map(|(described, it)| {
                 WatchedSymbol::new(described, it.contract.is_some(), !is_mirrored(it))
             });
@@ -169,9 +185,16 @@ impl Sources {
                 is_single_node,
             )?;
             let outputs = (Arc::clone(&mirror_status), sender);
-            history::download(venues, listings.clone(), outputs, signals)?;
+            history::download(venues, listings.clone(), outputs, is_reachable, signals)?;
         }
+        let is_replaced = |symbol: &Symbol| {
+            known.as_ref().is_some_and(|known| known.has_replaced(&known_before, symbol.as_str()))
+        };
+        let symbols = instruments.iter().map(|instrument| instrument.symbol);
+        let replaced = symbols.filter(is_replaced).filter(|_| is_single_node).collect();
         Ok(Some(Sources {
+            known,
+            replaced,
             requested: markets.clone(),
             recording,
             listings,

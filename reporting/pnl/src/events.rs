@@ -10,6 +10,7 @@ use protocol::{
     Price, RejectReason, Side, Stamp, TransferDirection,
 };
 
+use crate::source_changes::SourceChanges;
 use crate::stops::StopOrders;
 use crate::summary::{RejectedOrders, Summary, TooLarge};
 use crate::tracker::{Fill, Tracker};
@@ -50,6 +51,7 @@ pub struct EventTracker {
     /// The order that an algo order or a liquidation is about to place, and the trigger price.
     triggered: Option<(OrderId, Option<Price>)>,
     stops: StopOrders,
+    sources: SourceChanges,
     /// The wallets that the tracker does not cover, in which the account has had positions.
     other_wallets: BTreeSet<AssetId>,
 }
@@ -69,6 +71,7 @@ impl EventTracker {
             triggers: BTreeMap::new(),
             triggered: None,
             stops: StopOrders::default(),
+            sources: SourceChanges::default(),
             other_wallets: BTreeSet::new(),
         }
     }
@@ -94,22 +97,25 @@ impl EventTracker {
             Event::MirrorSet(it) if it.account == AccountId::NONE => {
                 self.mirrors.remove(&it.instrument);
                 self.quoted.remove(&it.instrument);
+                self.source_set(it.instrument);
             }
             Event::MirrorSet(it) => {
                 self.mirrors.insert(it.instrument, it.account);
-                if self.tracker.last_price(it.instrument).is_none() {
-                    self.quoted.entry(it.instrument).or_default();
-                }
+                self.source_set(it.instrument);
+            }
+            Event::PriceModelSet(set) => {
+                self.sources.set_generated(set.instrument, !set.model.is_none());
+                self.source_set(set.instrument);
             }
             Event::BookChanged(it) => self.change_book(it),
             Event::Trade(it) if !self.mirrors.contains_key(&it.instrument) => {
-                self.tracker.set_price(it.instrument, it.price);
+                self.set_price(it.instrument, it.price);
             }
             Event::SourceTraded(it) => {
                 self.quoted.remove(&it.instrument);
                 for (stamp, trade) in it.each() {
                     self.tracker.advance(stamp);
-                    self.tracker.set_price(trade.instrument, trade.price);
+                    self.set_price(trade.instrument, trade.price);
                 }
             }
             Event::OrderFilled(it) => self.fill(it, stamp),
@@ -137,12 +143,39 @@ impl EventTracker {
         }
     }
 
+    fn source_set(&mut self, instrument: InstrumentId) {
+        let is_mirror = self.mirrors.contains_key(&instrument);
+        let has_price = self.tracker.last_price(instrument).is_some();
+        // A futures wallet has no spot prices, but its marks may follow them.
+        let matters = has_price || !self.tracker.covers(instrument) && self.tracker.has_positions();
+        self.sources.update(instrument, is_mirror, matters);
+        if is_mirror && (!has_price || self.sources.has_old_price(instrument)) {
+            self.quoted.entry(instrument).or_default();
+        }
+    }
+
+    fn set_price(&mut self, instrument: InstrumentId, price: Price) {
+        self.tracker.set_price(instrument, price);
+        self.sources.price_set(instrument, self.tracker.now);
+        self.restart_if_settling();
+    }
+
+    fn restart_if_settling(&mut self) {
+        if self.sources.is_settling(self.tracker.now) {
+            self.tracker.restart();
+            self.rejected.clear();
+        }
+    }
+
     fn apply_futures(&mut self, event: &Event) {
         let own = self.account;
         let is_own = |account| own == Some(account);
         match event {
             Event::ContractDefined(it) => self.tracker.define_contract(it.instrument, it.wallet),
-            Event::ContractPricesSet(it) => self.tracker.set_mark(it.instrument, it.mark, it.time),
+            Event::ContractPricesSet(it) => {
+                self.tracker.set_mark(it.instrument, it.mark, it.time);
+                self.restart_if_settling();
+            }
             Event::PositionChanged(it) if is_own(it.account) => {
                 self.tracker.change_position(it);
                 if !self.tracker.covers(it.instrument) {
@@ -200,6 +233,7 @@ impl EventTracker {
             return;
         }
         self.tracker.start();
+        self.sources.order_placed();
         let stop_price = if trails { Price::ZERO } else { request.stop_price };
         let trigger = self.triggered.take().filter(|it| it.0 == order).map(|it| it.1);
         let expected = trigger.unwrap_or_else(|| self.tracker.last_price(request.instrument));
@@ -224,7 +258,7 @@ impl EventTracker {
                 self.quoted.remove(&instrument);
             }
             if filled.account == mirror || self.tracker.last_price(instrument).is_none() {
-                self.tracker.set_price(instrument, price);
+                self.set_price(instrument, price);
             }
         }
         if self.account != Some(filled.account) {
@@ -269,7 +303,7 @@ impl EventTracker {
         while let Some(instrument) = self.changed_books.pop_first() {
             let book = self.quoted.get(&instrument);
             if let Some((bid, ask)) = book.and_then(|it| it.bids.last().zip(it.asks.first())) {
-                self.tracker.set_price(instrument, Price(bid.0.midpoint(ask.0)));
+                self.set_price(instrument, Price(bid.0.midpoint(ask.0)));
             }
         }
         // Balances of a snapshot, and those that self-trade prevention or a wallet transfer moves, have no event

@@ -103,6 +103,20 @@ impl Wallet {
         self.positions.iter().map(|((id, _), it)| it.unrealized(marks.last(*id))).sum()
     }
 
+    /// The same balance and open positions without a history, as if they had just been deposited.
+    pub(crate) fn restarted(mut self, marks: &Prices) -> Wallet {
+        self.positions.retain(|_, tracked| !tracked.position.is_flat());
+        for ((instrument, _), tracked) in &mut self.positions {
+            let carried = tracked.open_profit(marks.last(*instrument));
+            *tracked = TrackedPosition {
+                position: tracked.position,
+                carried,
+                ..TrackedPosition::default()
+            };
+        }
+        Wallet { summary: FuturesSummary::default(), ..self }
+    }
+
     pub(crate) fn change(&mut self, change: &PositionChanged, mark: Option<Price>) {
         let PositionChanged { instrument, position_side, position, realised, payment, .. } =
             *change;

@@ -15,6 +15,7 @@ mod history;
 mod ledger;
 mod math;
 mod prices;
+mod source_changes;
 mod stops;
 mod summary;
 #[cfg(test)]

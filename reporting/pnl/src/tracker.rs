@@ -186,6 +186,30 @@ impl Tracker {
         self.has_started = true;
     }
 
+    /// Forgets all figures. What the account holds now is its start value, at the current prices.
+    pub(crate) fn restart(&mut self) {
+        let history = self.history.as_ref().map(|history| History::new(history.interval_ns));
+        let old = std::mem::replace(self, Tracker::new("", history));
+        self.prices = old.prices;
+        self.prices.pairs.values_mut().for_each(|pair| pair.first = pair.last);
+        self.contracts = old.contracts;
+        self.now = old.now;
+        self.from = Some(old.now);
+        for (asset, holding) in old.holdings {
+            let quantity = holding.quantity();
+            let deposited = Lot { quantity, cost: self.prices.value(asset, quantity), fees: 0 };
+            self.holdings
+                .insert(asset, Holding { deposited, untraded: quantity, ..Holding::default() });
+        }
+        self.wallet = old.wallet.map(|wallet| wallet.restarted(&self.prices));
+        self.pay_in(self.value());
+    }
+
+    pub(crate) fn has_positions(&self) -> bool {
+        let mut positions = self.wallet.iter().flat_map(|wallet| wallet.positions.values());
+        positions.any(|tracked| !tracked.position.is_flat())
+    }
+
     /// The price of the last trade. A contract without trades has its mark price.
     pub fn last_price(&self, id: InstrumentId) -> Option<Price> {
         let traded = self.wallet.as_ref().and_then(|it| it.last_trades.get(&id));

@@ -86,6 +86,10 @@ impl VenueState {
         state
     }
 
+    pub fn symbols(&self) -> impl Iterator<Item = (InstrumentId, Symbol)> {
+        self.symbols.iter().map(|(id, symbol)| (*id, *symbol))
+    }
+
     /// Folds one event. Events of orders and trades change nothing here.
     #[inline]
     pub fn apply(&mut self, event: &Event) {

@@ -1,0 +1,57 @@
+//! A start at which a symbol gets its prices from elsewhere than before: from a live venue in place of the demo's
+//! generator, or the reverse. The demo's orders were placed for the old prices, and would be filled by the jump.
+
+use std::collections::BTreeSet;
+
+use node::venue::VenueState;
+use protocol::command::{AccountName, MassCancel};
+use protocol::instrument::Symbol;
+use protocol::mirror::SetMirror;
+use protocol::{Command, Envelope, MassCancelCause, Text};
+use tracing::warn;
+
+use super::demo;
+use super::sources::Sources;
+
+pub(super) struct SourceChanges {
+    /// They come before all other commands about mirrors.
+    pub(super) commands: Vec<Command>,
+    /// The mirrors that the commands end, so that readers of the log see where their new source begins.
+    pub(super) ended: BTreeSet<Symbol>,
+}
+
+pub(super) fn plan(sources: Option<&Sources>, state: &VenueState) -> SourceChanges {
+    let live = sources.filter(|sources| sources.recorded_from.is_none());
+    let mut changes = SourceChanges { commands: Vec::new(), ended: BTreeSet::new() };
+    let envelope = Envelope::INTERNAL;
+    for (instrument, symbol) in state.symbols() {
+        let policy =
+            state.mirrors.get(&symbol).filter(|_| !state.price_models.contains_key(&symbol));
+        let is_live =
+            live.is_some_and(|live| live.instruments.iter().any(|mirror| mirror.symbol == symbol));
+        let is_replaced = live.is_some_and(|live| live.replaced.contains(&symbol));
+        if policy.is_some() == is_live && !is_replaced {
+            continue;
+        }
+        let accounts = demo::USERS
+            .iter()
+            .filter_map(|(name, _)| state.accounts.get(&AccountName::new(name).ok()?));
+        let cause = MassCancelCause::Administrator;
+        let cancels =
+            accounts.map(|account| MassCancel { envelope, account: account.id, instrument, cause });
+        changes.commands.extend(cancels.map(Command::from));
+        if let Some(&policy) = policy.filter(|_| is_replaced) {
+            changes
+                .commands
+                .push(SetMirror { envelope, symbol, account: Text::EMPTY, policy }.into());
+            changes.ended.insert(symbol);
+        }
+        let change =
+            if is_live { "follows another market than before" } else { "is no longer mirrored" };
+        warn!(
+            "{symbol} {change}: the demo's orders in it are canceled, and profit and loss start again at its next \
+             price. Another --data folder keeps the two apart"
+        );
+    }
+    changes
+}
