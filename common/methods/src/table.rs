@@ -168,6 +168,7 @@ methods! {
     FeedStatus: PublicQuery, spot GET "/feed/v1/status";
     FeedImbalance: PublicQuery, spot GET "/feed/v1/obi";
     FeedBook: PublicQuery, spot GET "/feed/v1/book";
+    FeedHistory: PublicQuery, spot GET "/feed/v1/history";
     FeedMirror: PublicQuery, spot GET "/feed/v1/mirror";
     FuturesHistoricalTrades: PublicQuery, futures GET "/fapi/v1/historicalTrades";
     ContinuousKlines: PublicQuery, futures GET "/fapi/v1/continuousKlines";

@@ -121,6 +121,9 @@ fn batch_interval(gateway: &Gateway) -> Option<Duration> {
 /// Reads the feed's log as it grows.
 pub(crate) async fn pump_feed(gateway: Arc<Gateway>) {
     loop {
+        while gateway.views().pump_feed() {
+            yield_now().await;
+        }
         let is_urgent = gateway.views().feed_publishers.each().any(|feed| feed.wants_each_update());
         let wait = match gateway.views().views.venues.log {
             LogState::Live if is_urgent => EACH_UPDATE_INTERVAL,
@@ -128,9 +131,6 @@ pub(crate) async fn pump_feed(gateway: Arc<Gateway>) {
             LogState::Silent | LogState::Live => FEED_INTERVAL,
         };
         sleep(wait).await;
-        while gateway.views().pump_feed() {
-            yield_now().await;
-        }
     }
 }
 

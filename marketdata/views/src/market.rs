@@ -470,6 +470,10 @@ impl Instrument {
         }
     }
 
+    pub fn has_generated_prices(&self) -> bool {
+        self.price_model.is_some()
+    }
+
     /// The generated prices from now on, which follow the current filters.
     pub fn price_path(&self) -> Option<PricePath> {
         let filters = &self.definition.filters;

@@ -1,4 +1,4 @@
-//! The feed API: `GET /feed/v1/status`, `obi`, `book` and `mirror`. An extension of Binance's API
+//! The feed API: `GET /feed/v1/status`, `obi`, `history`, `book` and `mirror`. An extension of Binance's API
 //! (docs/reference/feed.md).
 
 #[cfg(test)]
@@ -18,6 +18,7 @@ use binance_api::params::Params;
 use binance_streams::venues::ConsolidatedView;
 use binance_streams::venues::{
     BookRow, OWN_SCALE, OWN_VENUE, own_names, write_best, write_channels, write_levels,
+    write_sample,
 };
 
 const LIMIT_DEFAULT: usize = 100;
@@ -28,6 +29,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
     query(Method::FeedStatus, &[], &["symbol", "venue", "market"], weight::<2>, status),
     query(Method::FeedImbalance, &["symbol"], &["venue", "market", "depth"], weight::<2>, obi),
     query(Method::FeedBook, &["symbol"], &["venue", "market", "limit"], weight::<5>, book),
+    query(Method::FeedHistory, &["symbol"], &["venue", "market"], weight::<5>, history),
     query(Method::FeedMirror, &[], &["symbol"], weight::<2>, mirror),
 ];
 
@@ -182,9 +184,11 @@ fn source_status(json: &mut Json, view: &Venues, source: &FeedSource) {
 
 /// `obi`: one object for each venue that has the symbol, our own first.
 fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
-    call.params.required("symbol")?;
+    let symbol = call.params.required("symbol")?;
     let source_filter = SourceFilter::of(call.params);
-    let (own, sources) = (source_filter.own(views), source_filter.sources(&views.venues));
+    let sources = source_filter.sources(&views.venues);
+    let is_shown = |own: &&Instrument| sources.is_empty() || !views.venues.hides(own, symbol);
+    let own = source_filter.own(views).filter(is_shown);
     if own.is_none() && sources.is_empty() {
         return Err(source_filter.no_match(views));
     }
@@ -200,6 +204,31 @@ fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let others = sources.iter().map(|it| BookRow::of_update(&views.venues.current(it), &depths));
     Ok(Json::list(call.unit, |json| {
         own.into_iter().chain(others).for_each(|row| json.object(|json| row.write_signals(json)));
+    }))
+}
+
+/// `history`: one object for each other venue that has the symbol.
+fn history(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    call.params.required("symbol")?;
+    let source_filter = SourceFilter::of(call.params);
+    let sources = source_filter.sources(&views.venues);
+    if sources.is_empty() {
+        return Err(source_filter.no_match(views));
+    }
+    Ok(Json::list(call.unit, |json| {
+        for source in sources {
+            json.object(|json| {
+                BookRow::of_update(&views.venues.current(source), &ObiDepths::default())
+                    .write_head(json);
+                json.array_field("samples", |json| {
+                    views
+                        .venues
+                        .history
+                        .of(source)
+                        .for_each(|sample| json.object(|json| write_sample(json, sample)));
+                });
+            });
+        }
     }))
 }
 

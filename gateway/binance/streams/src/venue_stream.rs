@@ -32,6 +32,8 @@ pub(super) struct VenueStream {
     pub(super) subscribers: Subscribers,
     /// Our own book changed since it was last sent.
     is_own_due: bool,
+    /// As [`Venues::hides`] last said.
+    hides_own: bool,
     /// Sources that changed since they were last sent.
     due: BTreeSet<u32>,
     /// There is a new subscriber, so every source is due.
@@ -53,6 +55,7 @@ impl VenueStream {
             symbol: symbol.into(),
             subscribers: Subscribers::default(),
             is_own_due: true,
+            hides_own: false,
             due: BTreeSet::new(),
             are_all_due: true,
             sent: Stamp(0),
@@ -95,7 +98,8 @@ impl VenueStream {
         let Some(depths) = self.each_update() else { return };
         let new = std::mem::take(&mut self.new_subscribers);
         self.are_all_due = false;
-        if let Some(own) = own {
+        self.hides_own = own.is_some_and(|own| venues.hides(own, &self.symbol));
+        if let Some(own) = own.filter(|_| !self.hides_own) {
             let row = BookRow::own(own, &depths, None, now);
             publisher.send_to(&self.subscribers, &new, MessageKind::Local, |json| {
                 row.write_message(json, now)
@@ -165,6 +169,9 @@ impl VenueStream {
     ) {
         let row = BookRow::own(own, depths, self.own_flow.replace(0), time);
         (self.is_own_due, self.own_best) = (false, Some(own.depth.best_levels()));
+        if self.hides_own {
+            return;
+        }
         publisher.publish(&mut self.subscribers, |json| {
             json.object(|json| row.write_message(json, time))
         });
@@ -179,6 +186,7 @@ impl VenueStream {
         publisher: &mut Publisher,
     ) {
         let (Some(boundary), Some(own)) = (elapsed.first(INTERVAL_NS), own) else { return };
+        self.hides_own = view.venues.hides(own, &self.symbol);
         match self.topic {
             _ if !self.is_own_due => {}
             VenueTopic::Mirror | VenueTopic::Imbalance(_, Speed::AtOnce) => {}

@@ -3,7 +3,9 @@
 //!
 //! [`FeedLink`]: super::link::FeedLink
 
-use marketdata::{FeedSource, FeedUpdate, Feeds, Instrument, Market, NO_FEED_WRITER};
+use marketdata::{
+    FeedSource, FeedUpdate, Feeds, Instrument, Market, NO_FEED_WRITER, SignalHistory,
+};
 use protocol::feed::{FeedChannelChanged, FeedReason};
 use protocol::{FeedState, Stamp};
 
@@ -37,11 +39,25 @@ pub struct Venues {
     pub problem: Option<String>,
     /// The time of the feed, if it is that of a recording.
     pub recorded_time: Option<Stamp>,
+    /// The exchange's own books are those of a recording.
+    pub is_exchange_recorded: bool,
+    /// A process has written the feed since this one started.
+    pub has_been_live: bool,
+    pub history: SignalHistory,
 }
 
 impl Venues {
     pub fn is_live(&self) -> bool {
         self.log == LogState::Live
+    }
+
+    /// Whether our own book of a symbol has invented or recorded prices, and other venues have current ones. It is then
+    /// left out wherever books are combined.
+    pub fn hides(&self, own: &Instrument, symbol: &str) -> bool {
+        let is_of_past = self.is_exchange_recorded && self.recorded_time.is_none();
+        self.has_been_live
+            && (own.has_generated_prices() || is_of_past)
+            && self.sources_of(symbol).next().is_some()
     }
 
     /// Returns a source's effective state. No source is synced while the log has no writer.

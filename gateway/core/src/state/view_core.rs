@@ -22,6 +22,7 @@ use super::stale::StaleViews;
 use super::sweep::Sweep;
 use super::venues::LogState;
 use super::views::Views;
+use crate::options::Time;
 
 /// The number of events that are applied before other tasks get to run.
 const EVENTS_PER_POLL: usize = 2_048;
@@ -206,6 +207,8 @@ impl ViewCore {
         if views.venues.problem.as_deref() != problem {
             views.venues.problem = problem.map(str::to_owned);
         }
+        views.venues.has_been_live |= polled.is_live;
+        views.venues.is_exchange_recorded = self.shared.options.time != Time::Machine;
         if log != views.venues.log && !polled.has_more {
             views.venues.log = log;
             // The state of every source depends on the state of the log.
@@ -218,6 +221,11 @@ impl ViewCore {
         if !polled.has_more || polled.recorded_time.is_none() {
             views.venues.recorded_time = polled.recorded_time;
             let now = polled.recorded_time.unwrap_or(now);
+            views.venues.history.sample(
+                &views.venues.feeds,
+                polled.is_live && !polled.has_more,
+                now,
+            );
             publishers.iter_mut().for_each(|publisher| publisher.feeds_settled(now, views));
         }
         polled.has_more

@@ -26,7 +26,10 @@ impl fmt::Display for Schema {
 pub(super) fn spot(method: Method, name: &str) -> Option<Schema> {
     let schema = match name {
         "symbol"
-            if matches!(method, Method::FeedStatus | Method::FeedImbalance | Method::FeedBook) =>
+            if matches!(
+                method,
+                Method::FeedStatus | Method::FeedImbalance | Method::FeedHistory | Method::FeedBook
+            ) =>
         {
             Named("FeedSymbol")
         }

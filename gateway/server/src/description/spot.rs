@@ -121,6 +121,12 @@ const OTHER_VENUES: &[Operation] = &[
         List("VenueImbalance"),
     ),
     Operation::new(
+        Method::FeedHistory,
+        "feedHistory",
+        "Mid price and imbalance of each venue in the last five minutes",
+        List("VenueHistory"),
+    ),
+    Operation::new(
         Method::FeedBook,
         "feedBook",
         "The book of one venue, or of all venues together",

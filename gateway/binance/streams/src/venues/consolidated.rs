@@ -71,13 +71,13 @@ impl<'a> ConsolidatedView<'a> {
         let view = books.venues;
         let sources: Vec<&FeedSource> = view.sources_of(symbol).collect();
         let (mut ladders, mut venue_indexes) = (Vec::new(), Vec::new());
-        if let Some(own) = own {
+        if let Some(own) = own.filter(|own| !view.hides(own, symbol)) {
             // The venue of a mirror has the copied quantity too, which must count once.
             let copied = sources.first().and_then(|_| books.copied(own));
             ladders.push(Ladder::of_depth(&own.depth, copied.unwrap_or_default()));
             venue_indexes.push(0);
         }
-        for (index, source) in (venue_indexes.len()..).zip(&sources) {
+        for (index, source) in (usize::from(own.is_some())..).zip(&sources) {
             if let Some(ladder) = Ladder::of_source(source).filter(|_| view.is_live()) {
                 ladders.push(ladder);
                 venue_indexes.push(index);

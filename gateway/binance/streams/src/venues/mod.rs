@@ -8,5 +8,5 @@ pub(crate) use consolidated::consolidated;
 pub use consolidated::{ConsolidatedView, VenueBooks};
 pub use payload::{
     BookRow, OWN_SCALE, OWN_VENUE, own_names, write_best, write_channels, write_levels,
-    write_update,
+    write_sample, write_update,
 };

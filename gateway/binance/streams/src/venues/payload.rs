@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use gateway_core::json::Json;
 use marketdata::{
     BestLevels, FeedTotals, FeedUpdate, Instrument, LevelBook, ObiDepth, ObiDepths, RATIO_DECIMALS,
-    Signals,
+    SignalSample, Signals,
 };
 use protocol::feed::{FeedChannelChanged, FeedLevel};
 use protocol::{FeedState, Side, Stamp};
@@ -177,6 +177,14 @@ impl<'a> BookRow<'a> {
 pub fn write_update(json: &mut Json, update: &FeedUpdate<'_>, depths: &ObiDepths, now: Stamp) {
     let time = update.book.map_or(now, |it| Stamp(it.receive_ns));
     BookRow::of_update(update, depths).write_message(json, time);
+}
+
+pub fn write_sample(json: &mut Json, sample: &SignalSample) {
+    json.time_field("time", sample.time);
+    scaled(json, "mid", sample.middle, RATIO_DECIMALS as u8);
+    for (name, ratio) in ["obi5", "obi10", "obi20"].into_iter().zip(sample.imbalances) {
+        twelve_decimals(json, name, ratio.map(|ratio| ratio.0.into()));
+    }
 }
 
 /// Writes a field with the freshness of each channel.

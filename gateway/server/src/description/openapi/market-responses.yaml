@@ -308,6 +308,26 @@
         receiveTime: { oneOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }] }
         bids: { type: array, items: { $ref: "#/components/schemas/Level" } }
         asks: { type: array, items: { $ref: "#/components/schemas/Level" } }
+    VenueHistory:
+      type: object
+      required: [venue, market, symbol, state, reason, samples]
+      properties:
+        venue: { type: string }
+        market: { type: string }
+        symbol: { type: string }
+        state: { type: string }
+        reason: { type: string }
+        samples:
+          type: array
+          items:
+            type: object
+            required: [time, mid, obi5, obi10, obi20]
+            properties:
+              time: { $ref: "#/components/schemas/Time" }
+              mid: { type: [string, "null"] }
+              obi5: { type: [string, "null"] }
+              obi10: { type: [string, "null"] }
+              obi20: { type: [string, "null"] }
     ConsolidatedBook:
       type: object
       required: [symbol, venues, isCrossed, bids, asks]
