@@ -49,7 +49,7 @@ pub fn start_drill_site(
     let Layout { folder, shared, count, faketime, encryption, has_feed, has_fix, mirrors: flags } =
         layout;
     let mut venue = Venue::demo()?;
-    let mirrored = flags.map(mirrors::instruments).transpose()?.unwrap_or_default();
+    let mirrored = flags.first().map(mirrors::instruments).transpose()?.unwrap_or_default();
     venue.make_room_for(&mirrored);
     // The checks of the feed and of FIX each have an account of their own.
     for trader in 0..traders_on(count) + usize::from(has_feed) + usize::from(has_fix) {
@@ -70,7 +70,11 @@ pub fn start_drill_site(
         let file = node.config.with_extension("time");
         node.clock = faketime.map(|library| FakeClock::new(library, &file)).transpose()?;
     }
-    flags.iter().for_each(|it| mirrors::pass_on(it, &mut nodes));
+    nodes
+        .all
+        .iter_mut()
+        .zip(flags)
+        .for_each(|(node, flags)| node.arguments = mirrors::arguments(flags));
     nodes.start(may_wait)?;
     let names = |it: &config::Instrument| {
         (

@@ -4,7 +4,6 @@ use anyhow::Result;
 use config::Instrument;
 use drill::MirrorFlags;
 
-use super::nodes::Nodes;
 use crate::arguments::Settings;
 use crate::feed::mirroring;
 use crate::markets::instruments;
@@ -21,12 +20,9 @@ pub(super) fn instruments(flags: &MirrorFlags) -> Result<Vec<Instrument>> {
     instruments::define(&Vec::from_iter(listings), true, flags.futures)
 }
 
-/// Makes each node start with these flags.
-pub(super) fn pass_on(flags: &MirrorFlags, nodes: &mut Nodes) {
+/// The arguments with which a node starts.
+pub(super) fn arguments(flags: &MirrorFlags) -> Vec<String> {
     let mirrors = flags.mirror.iter().map(|it| format!("--mirror={it}"));
     let settings = flags.set.iter().map(|it| format!("--set={it}"));
-    let arguments = Vec::from_iter(
-        mirrors.chain(settings).chain(flags.futures.then(|| "--futures".to_owned())),
-    );
-    nodes.all.iter_mut().for_each(|node| node.arguments.clone_from(&arguments));
+    mirrors.chain(settings).chain(flags.futures.then(|| "--futures".to_owned())).collect()
 }

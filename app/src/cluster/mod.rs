@@ -67,7 +67,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     };
     let (mut nodes, page_token) =
         prepare(&args.data, client_ports(args)?, (&market, &mirrored), has_tls)?;
-    mirrors::pass_on(&args.mirrors, &mut nodes);
+    nodes.all.iter_mut().for_each(|node| node.arguments = mirrors::arguments(&args.mirrors));
     let contacts = nodes.contacts();
     let started = nodes.start(running).and_then(|()| contacts.wait_for_all(running));
     let leader = match started {

@@ -82,7 +82,8 @@ fn run(
 ) -> Result<History> {
     let (scratch, bot_folder) = (Scratch::new()?, tempfile::tempdir()?);
     eprintln!("drill: {NODES} nodes start");
-    let layout = Layout { mirrors: Some(&args.mirrors), ..scratch.layout(NODES, faketime) };
+    let mirrors = &vec![args.mirrors.clone(); NODES];
+    let layout = Layout { mirrors, ..scratch.layout(NODES, faketime) };
     let mut own = start_nodes(layout, &mut interrupt_check(signals))?;
     let contacts = own.client().clone();
     contacts.wait_for_all(interrupt_check(signals))?;

@@ -117,7 +117,8 @@ pub struct Layout<'a> {
     pub has_feed: bool,
     /// Whether they have FIX ports for order entry.
     pub has_fix: bool,
-    pub mirrors: Option<&'a MirrorFlags>,
+    /// The mirrors of each node; empty for none.
+    pub mirrors: &'a [MirrorFlags],
 }
 
 /// Starts nodes for a drill.

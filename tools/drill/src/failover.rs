@@ -20,6 +20,7 @@ use crate::futures_check::FuturesCheck;
 use crate::injector::{FaultInjector, interrupt_check};
 use crate::ledger::Evidence;
 use crate::links::Traffic;
+use crate::mirror_check::MirrorCheck;
 use crate::options::Failover;
 use crate::requests::{OrderOutcome, Request, Requests};
 use crate::roles::{Changes, RolePoller};
@@ -80,6 +81,7 @@ pub(super) struct FailoverDrill<'a> {
     fix: FixCheck,
     futures: FuturesCheck,
     cluster: Box<dyn DrillCluster>,
+    mirror: MirrorCheck,
     client: ClusterClient,
     /// The first part of all client order ids.
     drill: String,
@@ -102,6 +104,7 @@ impl<'a> FailoverDrill<'a> {
     ) -> Result<FailoverDrill<'a>> {
         let scratch = Scratch::new()?;
         let check = &mut interrupt_check(signals);
+        let mut mirror = MirrorCheck::start(if args.cluster.is_some() { 0 } else { args.nodes })?;
         let mut cluster: Box<dyn DrillCluster> = match &args.cluster {
             Some(file) => {
                 let given = ExternalCluster::read(file, &scratch.path)?;
@@ -111,11 +114,16 @@ impl<'a> FailoverDrill<'a> {
             None => {
                 let layout = scratch.layout(usize::from(args.nodes), chosen.faketime.as_deref());
                 let encryption = args.encrypt.then_some(Encryption::Required);
-                start(Layout { encryption, has_feed: true, has_fix: true, ..layout }, check)?
+                let mirrors = &mirror.flags();
+                start(
+                    Layout { encryption, has_feed: true, has_fix: true, mirrors, ..layout },
+                    check,
+                )?
             }
         };
         let client = cluster.client().clone();
         client.wait_for_all(&mut *check)?;
+        mirror.wait_until_following(&client, check)?;
         let (feed, symbol) = (cluster.feed(), cluster.symbol()?);
         let drill = format!("drill{:x}", UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         // The checks of the feed and of FIX each have an account of their own.
@@ -150,6 +158,7 @@ impl<'a> FailoverDrill<'a> {
             fix,
             futures,
             cluster,
+            mirror,
             client,
             drill,
             calm_orders,
@@ -203,6 +212,7 @@ impl<'a> FailoverDrill<'a> {
         self.feed.compare_retransmissions()?;
         self.fix.trade_on(victim, &mut interrupt_check(self.signals))?;
         self.futures.wait_for_round(&mut interrupt_check(self.signals))?;
+        self.mirror.wait_until_following(&self.client, &mut interrupt_check(self.signals))?;
         self.runs.push(Run {
             fault,
             victim,
@@ -310,6 +320,7 @@ impl<'a> FailoverDrill<'a> {
             fix,
             futures,
             mut cluster,
+            mirror,
             client,
             drill,
             runs,
@@ -337,8 +348,10 @@ impl<'a> FailoverDrill<'a> {
         let findings = check(&requests, &evidence.ledgers);
         let fix = fix.check(&Vec::from_iter(evidence.ledgers.iter().map(|it| &it.fix_reports)));
         let futures = futures.check(&Vec::from_iter(evidence.ledgers.iter().map(|it| &it.futures)));
+        let mirror = mirror.check(evidence.ledgers.first().map(|ledger| &ledger.mirror));
         let Evidence { damages, commands, .. } = evidence;
-        let checks = check_traffic(&switches).into_iter().chain([feed, fix, futures]).collect();
+        let checks =
+            check_traffic(&switches).into_iter().chain([feed, fix, futures, mirror]).collect();
         Ok((Outcome { runs, requests, roles, findings, damages, commands, checks }, scratch))
     }
 }

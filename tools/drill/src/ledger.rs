@@ -12,6 +12,7 @@ use store::segment::LogKind;
 
 use crate::fix_check::LoggedReports;
 use crate::futures_check::FuturesLog;
+use crate::mirror_check::MirrorLog;
 use crate::requests::OrderKey;
 
 /// The orders that one node has executed.
@@ -21,6 +22,7 @@ pub(super) struct Ledger {
     pub(super) orders: HashMap<OrderKey, Vec<u64>>,
     pub(super) fix_reports: LoggedReports,
     pub(super) futures: FuturesLog,
+    pub(super) mirror: MirrorLog,
     /// The damage that was found in the folder. Empty if the folder is intact.
     pub(super) damage: String,
 }
@@ -52,6 +54,7 @@ impl Ledger {
             let event = Event::decode(&view?)?;
             self.fix_reports.observe(&event);
             self.futures.observe(&event);
+            self.mirror.observe(&event);
             if let Event::OrderAccepted(accepted) = event
                 && let Some(name) =
                     OrderKey::parse(drill, accepted.request.client_order_id.as_str())

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! The check trusts only the traders' files and the nodes' logs. An ITCH receiver checks the feed meanwhile,
-//! a FIX trader its session, and a futures trader its positions.
+//! a FIX trader its session, a futures trader its positions, and a mock venue its mirror.
 
 mod audit;
 mod audited;
@@ -29,6 +29,7 @@ mod injector;
 mod ledger;
 mod links;
 mod load_balancer;
+mod mirror_check;
 mod options;
 mod report;
 mod requests;

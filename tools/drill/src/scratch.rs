@@ -39,7 +39,7 @@ impl Scratch {
             encryption: None,
             has_feed: false,
             has_fix: false,
-            mirrors: None,
+            mirrors: &[],
         }
     }
 }
