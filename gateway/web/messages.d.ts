@@ -216,6 +216,12 @@ interface Source {
   channels?: Record<string, { state: string; reason: string; lagMs: string | null }>;
 }
 
+interface VenueHistory {
+  venue: string;
+  market: string;
+  samples: { time: number; mid: string | null; obi5: string | null; obi10: string | null; obi20: string | null }[];
+}
+
 /** The events that panels emit, with their payloads. */
 interface Events {
   size: null;

@@ -2,14 +2,25 @@
 import { $, draw, exact, fill, grouped, h, on, placesOf, set, setAttr, signed, size } from './base.js';
 import { instrument } from './market.js';
 import { S, get } from './net.js';
-import { addSample, chart, clearChart, drawChart } from './venues-chart.js';
+import { addSamples, chart, clearChart, drawChart, setSamples } from './venues-chart.js';
+import { depthChart, drawDepth } from './venues-depth.js';
 
 const POLL_MS = 1000;
-const LEVELS = 12;
+const LADDER_LEVELS = 12;
+const DEPTH_LEVELS = 100;
+/** After a longer pause between two polls, the chart loads the past again. */
+const PAUSE_MAX_MS = 5000;
 /** The depths for which the exchange publishes an imbalance. */
 const DEPTHS = ['5 levels', '10 levels', '20 levels'];
 /** @type {Record<string, string>} */
-const NAMES = { outcry: 'This exchange', binance: 'Binance', bitget: 'Bitget' };
+const NAMES = {
+  outcry: 'This exchange',
+  binance: 'Binance',
+  'binance-us': 'Binance.US',
+  bitget: 'Bitget',
+  'generated-a': 'Generated A',
+  'generated-b': 'Generated B',
+};
 /** @type {Record<string, string>} */
 const STATES = {
   synced: 'live',
@@ -28,6 +39,8 @@ let sources = [];
 let consolidated = null;
 /** The symbol and the sequence of the last poll. */
 let polledAt = '';
+/** The browser's time of the last poll of this symbol. */
+let polledTime = 0;
 
 const symbols = /** @type {HTMLSelectElement} */ (
   h('select', { 'aria-label': 'Symbol', hidden: true, onchange: () => chooseSymbol(symbols.value) })
@@ -37,8 +50,11 @@ const list = h('div', { class: 'venues num' });
 const hint = h(
   'p',
   { class: 'hint', hidden: true },
-  'To add books of real venues, start with ',
-  h('code', {}, '--set feed.sources=binance:BTCUSDT'),
+  'To add the books of Binance and Bitget, start with ',
+  h('code', {}, '--feed BTCUSDT'),
+  '. Without a network, try ',
+  h('code', {}, '--feed generated'),
+  '.',
 );
 const [note, ladder] = [h('span', { class: 'dim' }), h('div', { class: 'ladder num' })];
 
@@ -57,6 +73,7 @@ export function openVenues() {
     hint,
     chart,
     h('div', { class: 'subhead' }, h('h3', {}, 'Consolidated book'), note),
+    depthChart,
     ladder,
   );
   setInterval(poll, POLL_MS);
@@ -82,17 +99,24 @@ function drawVenues() {
     const [name, state, at, difference, ...bars] = /** @type {HTMLElement[]} */ ([
       .../** @type {Element} */ (list.children[index]).children,
     ]);
-    const [mid, isRecorded] = [middle(it), it.state === 'synced' && S.state?.clock];
+    const mid = middle(it);
     set(name, nameOf(it));
     setAttr(/** @type {HTMLElement} */ (state), 'data-state', it.state === 'synced' ? 'ok' : 'warn');
-    set(state?.lastChild, isRecorded ? 'recording' : (STATES[it.state] ?? it.state));
+    set(state?.lastChild, stateText(it));
     set(at, mid ? exact(mid.toFixed(price + 1), price) : '\u2013');
     set(difference, index && mid && first ? signed(mid - first, price) : '');
     fill(/** @type {HTMLElement} */ (bars.pop()), ...freshness(it));
     bars.forEach((bar, depth) => imbalanceBar(bar, it.obi[depth]?.obi));
   });
   drawChart(price);
+  drawDepth(consolidated, price, places(1));
   drawLadder(price, places(1));
+}
+
+/** @param {Source} source */
+function stateText({ state, venue }) {
+  if (state === 'synced' && venue.startsWith('generated')) return 'generated';
+  return state === 'synced' && S.state?.clock ? 'recording' : (STATES[state] ?? state);
 }
 
 /** The state and the lag of a source's book, trades and mark price. @param {Source} source */
@@ -153,7 +177,7 @@ function drawLadder(price, quantity) {
         { class: 'columns' },
         [name, 'Amount', 'Venues'].map((it) => h('span', {}, it)),
       ),
-      levels.map(row),
+      levels.slice(0, LADDER_LEVELS).map(row),
     );
   fill(ladder, side(consolidated.bids, 'bids', 'Bid'), side(consolidated.asks, 'asks', 'Ask'));
 }
@@ -166,16 +190,39 @@ async function poll() {
     const all = /** @type {Source[]} */ ((await get('/feed/v1/status')).sources);
     const [own, others] = [await ownBook(), all.filter((it) => it.symbol === asked)];
     const named = encodeURIComponent((others[0] ?? own[0])?.symbol ?? asked);
-    const book = await get(`/feed/v1/book?symbol=${named}&limit=${LEVELS}`);
+    const book = await get(`/feed/v1/book?symbol=${named}&limit=${DEPTH_LEVELS}`);
+    const needsPast = others.length > 0 && Date.now() - polledTime > PAUSE_MAX_MS;
+    const past = needsPast ? await get(`/feed/v1/history?symbol=${named}`) : [];
     if (asked !== symbol) return;
-    [sources, consolidated, polledAt] = [[...own, ...others], book, now];
+    // Beside other venues, the exchange leaves out a book of its own that has invented prices.
+    const isOwnLeftOut = own[0]?.symbol === asked && book.venues[0].venue === 'outcry' && !book.venues[0].isIncluded;
+    sources = isOwnLeftOut ? others : [...own, ...others];
+    consolidated = book;
+    polledAt = now;
+    polledTime = Date.now();
     listSymbols(all);
-    const values = sources.map((it) => ({ name: nameOf(it), price: middle(it), ratios: it.obi }));
-    addSample(S.state?.clock?.time ?? Date.now() + S.ahead, values);
+    past.forEach(loadPast);
+    const time = S.state?.clock?.time ?? Date.now() + S.ahead;
+    const sampleOf = (/** @type {Source} */ source) => ({
+      time,
+      price: middle(source),
+      ratios: source.obi.map(({ obi }) => obi),
+    });
+    addSamples(new Map(sources.map((source) => [nameOf(source), sampleOf(source)])));
     draw(drawVenues);
   } catch {
     // The connection status already shows the failure.
   }
+}
+
+/** @param {VenueHistory} history */
+function loadPast(history) {
+  const samples = history.samples.map(({ time, mid, obi5, obi10, obi20 }) => ({
+    time,
+    price: mid === null ? null : Number(mid),
+    ratios: [obi5, obi10, obi20],
+  }));
+  setSamples(nameOf(history), samples);
 }
 
 /** The selected instrument as other venues write it. A mirror's own symbol may have a suffix. */
@@ -199,7 +246,9 @@ function listSymbols(all) {
 
 /** @param {string} name */
 function chooseSymbol(name) {
-  [symbol, polledAt] = [name, ''];
+  symbol = name;
+  polledAt = '';
+  polledTime = 0;
   set(title, `Venues: ${name}`);
   clearChart();
   void poll();

@@ -74,6 +74,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "ticket.js" SCRIPT,
     "venues.js" SCRIPT,
     "venues-chart.js" SCRIPT,
+    "venues-depth.js" SCRIPT,
 ];
 
 /// A file as it is sent.
