@@ -243,6 +243,10 @@ impl GatewayThread {
         if !self.contracts.is_empty() && local.gateway.role != Role::Streams {
             banner!("  futures        http://{address}/fapi/v1  ws://{address}/ws-fapi/v1");
         }
+        if !local.feed.sources.is_empty() && local.gateway.role != Role::Streams {
+            let sources = local.feed.sources.join(", ");
+            banner!("  other venues   http://{address}/feed/v1/status follows {sources}");
+        }
         fix_ports::announce(&self.fix_addresses);
         if start.has_tls() {
             let only = local.tls.mode == tls::Mode::Only;

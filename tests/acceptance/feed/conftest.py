@@ -24,8 +24,9 @@ def venue():
 def start(binary, venue, tmp_path, monkeypatch):
     """Starts a demo whose venues are all the mock, and puts its variables into the environment."""
 
-    def start(*options):
-        exchange = stack.enter_context(demo(binary, tmp_path / "data", "--no-bots", *venue.settings(), *options))
+    def start(*options, has_bots=False):
+        bots = [] if has_bots else ["--no-bots"]
+        exchange = stack.enter_context(demo(binary, tmp_path / "data", *bots, *venue.settings(), *options))
         for name, value in exchange.env.items():
             monkeypatch.setenv(name, value)
         return exchange

@@ -8,6 +8,11 @@ from support.exchange import launch
 from support.paths import ROOT
 
 
+def real_venues(command):
+    named = set(re.findall(r"([a-z-]+):\w", command)) - {"generated", "generated-a", "generated-b"}
+    return named | ({"binance", "bitget"} if re.search(r"--feed[ =][A-Z]", command) else set())
+
+
 class Terminal:
     """A reader's shell, in a folder that has the examples of a clone. `outcry` and its Python package are installed."""
 
@@ -21,7 +26,8 @@ class Terminal:
 
     def run(self, commands, cwd=None):
         """Returns what the commands printed. They must succeed."""
-        assert not re.search(r"--mirror|feed\.sources|outcry feed", commands), "this would connect to a real venue"
+        is_generated = real_venues(commands) == set() and "generated" in commands
+        assert is_generated or not re.search(r"--mirror|--feed|outcry feed", commands), "this needs a real venue"
         return run("sh", "-ec", commands, cwd=cwd or self.folder, env=self.env)
 
     def serve(self, command, **venues):
@@ -29,7 +35,7 @@ class Terminal:
 
         Each venue that it names must be replaced by a local server: `binance=(WEBSOCKET URL, REST URL)`.
         """
-        assert set(re.findall(r"([a-z-]+):\w", command)) == set(venues), "this would connect to a real venue"
+        assert real_venues(command) == set(venues), "this would connect to a real venue"
         ready = self.folder / "ready.json"
         words = shlex.split(command, comments=True)
         if venues:

@@ -1,4 +1,4 @@
-"""Runs the commands of the guide on order book imbalance. A mock takes the place of Binance."""
+"""Runs the commands of the guide on order book imbalance. In its last part, a mock takes the place of Binance."""
 
 import csv
 import shlex
@@ -11,17 +11,31 @@ from support.rest import Rest
 from support.wait import until
 
 PAGE = "docs/guides/order-book-imbalance.md"
-SERVE, START_BOT, RECORD, BACKTEST, STUDY = (text for _, text in blocks(PAGE, "sh"))
+SERVE, START_BOT, RECORD, BACKTEST, STUDY, SERVE_LIVE, RECORD_LIVE = (text for _, text in blocks(PAGE, "sh"))
+BOT = block(PAGE, "python", "obi_bot.py")
+
+
+def test_the_first_part_needs_no_network(terminal):
+    (terminal.folder / "obi_bot.py").write_text(BOT)
+    with terminal.serve(SERVE) as exchange:
+        account = Rest.of_demo(exchange.env, "A")
+        until(lambda: account.call("GET", "/feed/v1/mirror")[0]["state"] == "following", "the mirror")
+    terminal.run(RECORD.replace("3600", "300"))
+    printed = terminal.run(BACKTEST)
+    assert [line.split()[0] for line in printed.splitlines() if "FILLED at" in line][:2] == ["BUY", "SELL"]
 
 
 def test_one_strategy_trades_live_and_in_a_backtest(terminal):
-    (terminal.folder / "obi_bot.py").write_text(block(PAGE, "python", "obi_bot.py"))
+    (terminal.folder / "obi_bot.py").write_text(BOT.replace("generated-a", "binance"))
     where = {"cwd": terminal.folder, "env": terminal.env}
     with mock_venue() as venue:
-        record = [*shlex.split(RECORD), f"--ws-url={venue.urls[0]}", f"--rest-url={venue.urls[1]}"]
+        record = [*shlex.split(RECORD_LIVE), f"--ws-url={venue.urls[0]}", f"--rest-url={venue.urls[1]}"]
         with background(record, **where) as recorder, venue.trading():
             until(lambda: venue.weight > 250, "the recorder's snapshot")
-            with terminal.serve(SERVE, binance=venue.urls) as exchange, background(["sh", "-ec", START_BOT], **where):
+            with (
+                terminal.serve(SERVE_LIVE, binance=venue.urls) as exchange,
+                background(["sh", "-ec", START_BOT], **where),
+            ):
                 account = Rest.of_demo(exchange.env, "A")
                 venue.update({"99.99": "1000"})
                 until(lambda: len(account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT")) == 1, "the purchase")

@@ -1,6 +1,7 @@
 """Checks the web UI. Pictures of each view go to the folder that OUTCRY_PAGE_PICTURES names."""
 
 from support.commands import run
+from support.manual import block
 from support.paths import ROOT
 
 
@@ -14,3 +15,8 @@ def test_every_view_works_in_chromium(run_in_browser, binary):
 
 def test_the_owner_sees_requests_and_moves_a_price(run_in_browser, binary):
     assert "everything passed" in run_in_browser("requests.js", binary)
+
+
+def test_the_venues_view_and_a_page_of_ones_own_show_the_generated_venues(run_in_browser, binary):
+    page = block("docs/guides/market-data.md", "html", "obi.html")
+    assert "everything passed" in run_in_browser("venues.js", binary, page)
