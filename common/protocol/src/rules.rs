@@ -41,6 +41,10 @@ pub const RULES_PRICE_MODELS: u32 = 12;
 /// From this version on, the log knows how far the source of a mirror was read (docs/internals/rules-venue.md §33).
 pub const RULES_SOURCE_POSITION: u32 = 13;
 
+/// From this version on, a synthetic book fills no order that the price has only touched, and may be deeper
+/// (docs/internals/rules-venue.md §18).
+pub const RULES_NO_TOUCH_FILLS: u32 = 14;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

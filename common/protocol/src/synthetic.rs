@@ -36,6 +36,11 @@ impl BookShape {
         self.spread.max(self.slippage) <= BookShape::RATE_MAX && self.depth.is_valid()
     }
 
+    /// Returns the shape with at most the depth at which all levels of a side fit into one quantity.
+    pub fn with_room_for_all_levels(self) -> BookShape {
+        BookShape { depth: self.depth.min(Quantity(Quantity::MAX.0 / SIDE_DEPTHS)), ..self }
+    }
+
     /// Returns the book around a trade. If the spread is only one tick, the trade is at its maker's best price.
     pub fn around(&self, (price, taker): (Price, Side), tick: u64, lot: u64) -> SyntheticBook {
         let part = |rate: u32| (u128::from(price.0) * u128::from(rate) / u128::from(SCALE)) as u64;
@@ -44,7 +49,7 @@ impl BookShape {
         let bid = (price.0 / tick).saturating_sub(below);
         let ask = (price.0.div_ceil(tick)).saturating_add(ticks - below);
         let spacing = part(self.slippage).div_ceil(tick).max(u64::from(self.slippage > 0));
-        let lots = self.depth.0.min(Quantity::MAX.0 / SIDE_DEPTHS) / lot;
+        let lots = self.depth.0 / lot;
         SyntheticBook {
             bid: Price(bid * tick),
             ask: Price(ask.saturating_mul(tick)),
@@ -64,7 +69,7 @@ impl Default for BookShape {
 
 part! {
     /// The levels of a synthetic book. Level `n`, counted from 1, has `n²` times `depth`, and the distance
-    /// to the next one is `n` times `spacing`. The default is an empty book.
+    /// to the next one is `n` times `spacing`. A side ends early if it would exceed the largest quantity. The default is an empty book.
     #[derive(Default)]
     pub struct SyntheticBook {
         pub bid: Price,
@@ -85,6 +90,7 @@ impl SyntheticBook {
     pub fn levels(&self, side: Side) -> impl Iterator<Item = (Price, Quantity)> + use<> {
         let SyntheticBook { bid, ask, spacing, depth, hidden } = *self;
         let mut hidden = hidden[side as usize].0;
+        let mut depths_left = Quantity::MAX.0 / depth.0.max(1);
         let count = match spacing.is_zero() {
             _ if self.is_empty() => 0,
             true => 1,
@@ -97,7 +103,9 @@ impl SyntheticBook {
                 Side::Sell => ask.0.saturating_add(distance),
             });
             let depths = if count == 1 { SIDE_DEPTHS } else { number * number };
-            let all = depth.0.saturating_mul(depths).min(Quantity::MAX.0);
+            let depths = depths.min(depths_left);
+            depths_left -= depths;
+            let all = depth.0 * depths;
             let quantity = Quantity(all.saturating_sub(hidden));
             hidden = hidden.saturating_sub(all);
             let is_shown = !price.is_zero() && price.is_valid() && !quantity.is_zero();
@@ -274,6 +282,14 @@ mod tests {
         );
         assert_eq!(best(3_500_000, 1_000, Side::Buy), (980, 1_020));
         assert_eq!(best(0, 1_005, Side::Sell), (1_000, 1_020));
+    }
+
+    #[test]
+    fn a_side_of_huge_levels_fits_into_one_quantity() {
+        let depth = Quantity(Quantity::MAX.0 / 10);
+        let book = BookShape { depth, ..SHAPE }.around((Price(1_000), Side::Sell), 10, 1);
+        let depths = book.levels(Side::Sell).map(|(_, quantity)| quantity.0 / depth.0);
+        assert_eq!(depths.collect::<Vec<_>>(), [1, 4, 5]);
     }
 
     #[test]

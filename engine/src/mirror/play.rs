@@ -1,13 +1,15 @@
 //! Moves a synthetic book along the prices of its source (docs/internals/rules-venue.md §18). A continuous move
 //! halts at each price at which a local order acts, so that a stop meets the book at its own price.
 
+use core::cmp::Ordering;
+
 use super::commands::MirrorUpdater;
 use super::mirrored::{SourceEntry, SyntheticState};
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
 use crate::futures::mark_path::MarkPath;
 use protocol::mirror::{CrossingPolicy, ImpactPolicy};
-use protocol::rules::{RULES_RECORDED_VOLUME, RULES_SYNTHETIC_BOOK};
+use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_RECORDED_VOLUME, RULES_SYNTHETIC_BOOK};
 use protocol::synthetic::*;
 use protocol::*;
 
@@ -116,8 +118,9 @@ impl PointPlayer<'_> {
             self.halt_at(halt, point, &mut rest);
             self.run_orders_at(Some(halt.0), path.map(|it| it.mark_at(halt.0)), point);
         }
+        let taker = self.book_side(point);
         let state = self.mirror.synthetic_mut();
-        (state.price, state.taker) = (point.price, point.taker);
+        (state.price, state.taker) = (point.price, taker);
         let mark = path.map(|it| it.to);
         if !self.mirror.may_trade() {
             return self.move_mark(mark, point);
@@ -137,6 +140,20 @@ impl PointPlayer<'_> {
         }
         let follows = point.is_trade || point.is_continuous;
         self.run_orders_at(Some(point.price).filter(|_| follows), mark, point);
+    }
+
+    /// The taker's side that decides where a spread of one tick lies. The trades inside a candle have invented sides,
+    /// which could offer its low. So the direction of the last move counts there.
+    fn book_side(&mut self, point: &SourcePoint) -> Side {
+        if self.mirror.engine.rules < RULES_NO_TOUCH_FILLS || !point.is_continuous {
+            return point.taker;
+        }
+        let state = self.mirror.synthetic_mut();
+        match point.price.cmp(&state.price) {
+            Ordering::Greater => Side::Buy,
+            Ordering::Less => Side::Sell,
+            Ordering::Equal => state.taker,
+        }
     }
 
     fn move_mark(&mut self, mark: Option<Price>, point: &SourcePoint) {

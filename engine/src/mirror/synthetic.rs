@@ -14,6 +14,7 @@ use crate::matching::plan::{Remaining, Taker, reaches};
 use crate::matching::slab::Order;
 use crate::order_manager::filters::has_value;
 use alloc::vec::Vec;
+use protocol::rules::RULES_NO_TOUCH_FILLS;
 use protocol::synthetic::*;
 use protocol::*;
 
@@ -77,14 +78,6 @@ impl Market {
         };
         self.book.is_reached_by(side, limit) || (self.mirror.is_some() && is_synthetic_reached())
     }
-
-    /// Computes the synthetic book at the source's last price, without what local orders took.
-    pub(super) fn current_synthetic_book(&self) -> SyntheticBook {
-        let Some(state) = self.synthetic() else { return SyntheticBook::default() };
-        let (tick, lot) = (self.rules.price.unit(), self.rules.lots.unit());
-        let book = state.shape.around((state.price, state.taker), tick, lot);
-        SyntheticBook { hidden: state.impact.map(|it| it.taken), ..book }
-    }
 }
 
 impl Engine {
@@ -119,6 +112,19 @@ impl Engine {
 impl MirrorUpdater<'_> {
     pub(super) fn synthetic_mut(&mut self) -> &mut SyntheticState {
         self.mirror_mut().synthetic.as_mut().expect("the book is synthetic")
+    }
+
+    /// Computes the synthetic book at the source's last price, without what local orders took.
+    fn current_synthetic_book(&self) -> SyntheticBook {
+        let market = self.market();
+        let Some(state) = market.synthetic() else { return SyntheticBook::default() };
+        let mut shape = state.shape;
+        if self.engine.rules < RULES_NO_TOUCH_FILLS {
+            shape = shape.with_room_for_all_levels();
+        }
+        let (tick, lot) = (market.rules.price.unit(), market.rules.lots.unit());
+        let book = shape.around((state.price, state.taker), tick, lot);
+        SyntheticBook { hidden: state.impact.map(|it| it.taken), ..book }
     }
 
     /// Turns the levels that the taker needs into orders. Returns false if the mirror cannot place one.
@@ -182,19 +188,22 @@ impl MirrorUpdater<'_> {
         Some(filled)
     }
 
-    /// Returns the first local order of a side with the quantity of the best synthetic level, if they cross.
+    /// Returns the first local order of a side with the quantity of the best synthetic level, if they cross. An
+    /// order at the source's price is only touched.
     pub(super) fn crossed_order(&self, side: Side) -> Option<(OrderIndex, Quantity)> {
         let index = self.market().book.front(side)?;
         let Order { price: limit, .. } = *self.engine.orders.get(index);
-        let (price, shown) =
-            self.market().current_synthetic_book().levels(side.opposite()).next()?;
+        if self.engine.rules >= RULES_NO_TOUCH_FILLS && self.market().synthetic()?.price == limit {
+            return None;
+        }
+        let (price, shown) = self.current_synthetic_book().levels(side.opposite()).next()?;
         crosses(side, limit, price).then_some((index, shown))
     }
 
     /// Updates the book that orders meet. Levels that still cross a local order are left out.
     pub(super) fn refresh_synthetic_book(&mut self) -> SyntheticBook {
         let market = self.market();
-        let mut book = market.current_synthetic_book();
+        let mut book = self.current_synthetic_book();
         for &side in Side::ALL {
             let crossed = book.levels(side).take_while(|it| market.book.is_reached_by(side, it.0));
             let hidden = &mut book.hidden[side as usize].0;

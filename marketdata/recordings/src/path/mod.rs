@@ -22,8 +22,8 @@ mod walk;
 use std::collections::{BTreeSet, HashMap};
 
 use feed::update::{Candle, Listing, MarketUpdate};
-use protocol::Stamp;
 use protocol::random::Random;
+use protocol::{Price, Side, Stamp};
 
 pub(crate) use depth::with_depth;
 pub(crate) use expanded::Expanded;
@@ -46,6 +46,8 @@ pub(crate) struct CandlePaths {
     related: Option<RelatedPaths>,
     statistics: HashMap<usize, Statistics>,
     volumes: HashMap<usize, RecentVolumes>,
+    /// The price and the taker's side of each listing's last trade.
+    last_trades: HashMap<usize, (Price, Side)>,
 }
 
 impl CandlePaths {
@@ -60,6 +62,7 @@ impl CandlePaths {
             related,
             statistics,
             volumes,
+            last_trades: HashMap::new(),
         }
     }
 
@@ -90,7 +93,9 @@ impl CandlePaths {
                 let seed = self.libraries.pick(ticks.shape(), &estimate, &mut self.random);
                 ticks.fit(&Walk::new(seed, estimate.roughness))
             });
-            let mut trades = trades::place(&prices, &mut self.trades_random);
+            let first = || (prices[0], self.trades_random.pick(Side::ALL));
+            let mut trades =
+                trades::place(&prices, self.last_trades.entry(index).or_insert_with(first));
             let volumes = self.volumes.entry(index).or_default();
             let volume_left =
                 volumes.share(candle, listings[index].lot, &mut trades, &mut self.trades_random);

@@ -3,7 +3,6 @@
 use std::cmp::Ordering;
 
 use feed::update::{Change, MarketUpdate};
-use protocol::random::Random;
 use protocol::{MILLISECOND_NS, Price, Quantity, Side, Stamp};
 
 use super::walk::{MOVES, POINTS, STEPS};
@@ -72,7 +71,10 @@ pub fn step_time(open: Stamp, close: Stamp, step: u64) -> Stamp {
 
 /// There is a trade at the open, at the end of each step, and where a step sets a new high or low. None of
 /// this depends on later prices.
-pub(super) fn place(prices: &[Price; POINTS], random: &mut Random) -> Vec<PathTrade> {
+///
+/// Takers buy on a rise and sell on a fall. At an unchanged price they keep their side, so that no price is offered that
+/// was only bid. `last` has the price and the side of the trade before, and gets those of the last new one.
+pub(super) fn place(prices: &[Price; POINTS], last: &mut (Price, Side)) -> Vec<PathTrade> {
     let mut points = Vec::with_capacity(TRADES_MAX);
     points.push(0);
     let (mut low, mut high) = (prices[0], prices[0]);
@@ -94,13 +96,13 @@ pub(super) fn place(prices: &[Price; POINTS], random: &mut Random) -> Vec<PathTr
     if points[points.len() - 2] < POINTS - MOVES {
         points.push(POINTS - 1);
     }
-    let mut before = prices[0];
     let trade = |point: usize| {
-        let taker = match prices[point].cmp(&std::mem::replace(&mut before, prices[point])) {
+        let taker = match prices[point].cmp(&last.0) {
             Ordering::Greater => Side::Buy,
             Ordering::Less => Side::Sell,
-            Ordering::Equal => random.pick(Side::ALL),
+            Ordering::Equal => last.1,
         };
+        *last = (prices[point], taker);
         PathTrade { point, taker, quantity: Quantity::ZERO }
     };
     points.into_iter().map(trade).collect()

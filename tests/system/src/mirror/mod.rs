@@ -3,6 +3,7 @@
 
 mod exchange;
 mod failover;
+mod fill_rules;
 mod full_disk;
 mod itch_sizes;
 mod model;
