@@ -29,7 +29,7 @@ pub struct Listing {
     pub base: String,
     pub quote: String,
     /// The number of the venue's units in one of ours. It is a power of ten, and 1 unless prices have more
-    /// than 8 decimal places or quantities are too large. Updates and the fields below use our units.
+    /// than 8 decimal places or the quantities of a book are too large. Updates and the fields below use our units.
     pub multiplier: u64,
     pub tick: Price,
     pub lot: Quantity,
@@ -127,13 +127,17 @@ pub enum Change {
 /// A single mark price of a venue is valid for this long.
 pub const MARK_VALID_NS: u64 = 60 * SECOND_NS;
 
+/// The largest volume of a recorded candle or trade. It is played as several trades if it exceeds a quantity.
+pub const VOLUME_MAX: Amount = Amount(10_000 * Quantity::MAX.0 as i128);
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Candle {
     /// Open, high, low and close.
     pub prices: [Price; 4],
-    pub volume: Quantity,
+    /// At most [`VOLUME_MAX`].
+    pub volume: Amount,
     /// The part of the volume that takers bought.
-    pub bought: Quantity,
+    pub bought: Amount,
     /// The close time.
     pub until: Stamp,
 }

@@ -23,7 +23,7 @@ use crate::generated::GeneratedTrades;
 use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, UpdateIterator};
 use crate::path::{Expanded, with_depth};
-use crate::symbol::{Options, assets, is_same};
+use crate::symbol::{Options, assets, is_same, multiplier_in};
 
 /// The maximum number of symbols that an error message lists.
 const NAMED_MAX: usize = 20;
@@ -187,13 +187,17 @@ impl Recording {
         let selected = Recording::of_selected(paths, options, findings);
         match (&selected, options.only_symbol(), Vec::from_iter(&findings.symbols).as_slice()) {
             (Err(_), Ok(given), &[found]) if !options.wants(found) => {
-                let own = Options { symbols: vec![found.clone()], ..options.clone() };
+                let multiplier = multiplier_in(&given, found);
+                let own = Options { symbols: vec![found.clone()], multiplier, ..options.clone() };
                 let note = format!(
                     "the files name {found}: played as {}, as --symbols says",
                     Escaped(&given)
                 );
                 *findings = Findings { notes: vec![note], ..Findings::default() };
-                Ok(Recording::of_selected(paths, &own, findings)?.renamed(&given, options))
+                let recording = Recording::of_selected(paths, &own, findings)?;
+                let is_scaled =
+                    recording.listings.iter().all(|listing| Some(listing.multiplier) == multiplier);
+                Ok(if is_scaled { recording } else { recording.renamed(&given, options) })
             }
             _ => selected,
         }

@@ -46,6 +46,8 @@ pub struct Options {
     pub is_futures: bool,
     /// Files and folders whose candles are mark prices.
     pub marks: Vec<PathBuf>,
+    /// The multiplier in a given symbol such as `100PEPEUSDT`, for files that have it without.
+    pub multiplier: Option<u64>,
 }
 
 impl Options {
@@ -79,6 +81,12 @@ impl Options {
 pub(crate) fn is_same(given: &str, symbol: &str) -> bool {
     let (given, symbol) = (bare(given), bare(symbol));
     given == symbol || given.strip_suffix("USD") == Some(&symbol) && split_symbol(&symbol).is_none()
+}
+
+/// The power of ten by which a given symbol differs from that of a file.
+pub(crate) fn multiplier_in(given: &str, symbol: &str) -> Option<u64> {
+    let multiplier: u64 = bare(given).strip_suffix(&bare(symbol))?.parse().ok()?;
+    (1..=9).any(|exponent| 10u64.pow(exponent) == multiplier).then_some(multiplier)
 }
 
 /// A symbol in capitals, and without the separator between its assets.
@@ -154,12 +162,14 @@ fn two_words(words: &[&str]) -> Option<String> {
     let [base, quote, rest @ ..] = words else { return None };
     let is_capitals = |word: &str| !word.chars().any(char::is_lowercase);
     let is_alike = is_capitals(base) == is_capitals(quote);
+    // It is a common word too, but Binance has this coin.
+    let is_coin = *base == "DATA";
     let (base, quote) = (base.to_uppercase(), quote.to_uppercase());
     // The pair is the last two of `X_BTC_USDT`. freqtrade's futures repeat one asset, in which they settle.
     let next = rest.first().map(|it| it.to_uppercase());
     let is_last = next.is_none_or(|it| !is_quote(&it) || it == base || it == quote);
     let is_base = base.chars().any(char::is_alphabetic)
-        && !COMMON_WORDS.contains(&base.as_str())
+        && (is_coin || !COMMON_WORDS.contains(&base.as_str()))
         && base.to_lowercase().parse::<Interval>().is_err()
         // WBTC and STETH are assets, but BTCUSDT is a pair.
         && split_symbol(&base).is_none_or(|(before, _)| before.len() < 3);

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use anyhow::{Result, anyhow};
 use feed::update::{Candle, Change, Detail};
-use protocol::{Price, Quantity, Stamp};
+use protocol::{Amount, Price, Quantity, Stamp};
 
 use super::plan::{Archives, Track};
 use super::source::Rows;
@@ -64,6 +64,16 @@ impl Cursor {
             return Ok(true);
         }
         let timed = |(time, event)| TimedEvent { time, listing, update_id: 0, event };
+        if let Event::Trade { taker, price, quantity } = row.event {
+            let price = scale.price(price)?;
+            let trades = scale.trade_quantities(quantity)?.map(|Quantity(quantity)| Event::Trade {
+                taker,
+                price,
+                quantity,
+            });
+            self.ahead.extend(trades.map(|event| timed((time, event))));
+            return Ok(true);
+        }
         match scale.event(&row.event)? {
             // Other data moves this book, so it needs the trades here.
             event @ Event::Candle { .. } if all.listings[listing].detail != Detail::Trades => {
@@ -88,7 +98,7 @@ impl Cursor {
 
 pub(super) fn candle(event: Event<u64>) -> Option<Candle> {
     let Event::Candle { prices, volume, bought, until } = event else { return None };
-    let (volume, bought) = (Quantity(volume), Quantity(bought));
+    let (volume, bought) = (Amount(volume.cast_signed()), Amount(bought.cast_signed()));
     Some(Candle { prices: prices.map(Price), volume, bought, until: Stamp(until) })
 }
 

@@ -120,7 +120,8 @@ impl Archives {
             }
         }
         archives.tracks.sort_by_key(|track| (track.begin, begin(&track.source)));
-        archives.scales = archives.markets.iter().map(|it| Scale::of(&it.survey)).collect();
+        archives.scales =
+            archives.markets.iter().map(|it| Scale::of(&it.survey, options.multiplier)).collect();
         archives.listings = archives
             .markets
             .iter()
@@ -264,8 +265,7 @@ impl Market {
 
     fn note(&self, scale: &Scale) -> Option<String> {
         let symbol = Escaped(&self.name.symbol);
-        if scale.limits_volumes(&self.survey) {
-            let limit = Quantity::MAX;
+        if let Some(limit) = scale.volume_limit(&self.survey) {
             return Some(format!(
                 "{symbol}: volumes above {limit} are cut to that; they may be in the quote asset"
             ));

@@ -2,11 +2,13 @@
 //! data.
 
 use anyhow::{Result, bail, ensure};
-use protocol::{Price, Quantity, SCALE};
+use feed::update::VOLUME_MAX;
+use protocol::{Amount, Price, Quantity, SCALE};
 
 use super::survey::Survey;
 use crate::formats::number::{ONE, divisor};
 use crate::formats::row::Event;
+use crate::path::split;
 
 /// The number of the venue's fixed-point units in one of ours, with a multiplier of 1.
 const FINER: u128 = ONE / SCALE as u128;
@@ -27,6 +29,8 @@ pub(super) struct Scale {
     pub(super) lot: u64,
     /// The quantity of a synthetic level.
     pub(super) depth: u64,
+    /// Larger volumes of candles are cut.
+    volume_max: u128,
 }
 
 /// Returns the greatest power of ten, up to one whole unit, that divides `count`.
@@ -61,14 +65,20 @@ fn lot(survey: &Survey) -> u128 {
 }
 
 impl Scale {
-    pub(super) fn of(survey: &Survey) -> Scale {
-        let (tick, mut quantities) = (tick(survey), survey.quantities);
-        // A huge volume at an ordinary price is in the quote asset, which is no reason to change the unit.
+    /// `named` is a multiplier that the user has put before the symbol. It counts for a coin with huge volumes.
+    pub(super) fn of(survey: &Survey, named: Option<u64>) -> Scale {
+        let tick = tick(survey);
+        let mut quantities = survey.quantities;
+        let quantity_max = u128::from(Quantity::MAX.0);
+        let mut volume_max = quantity_max;
+        // A huge volume of candles at an ordinary price is in the quote asset.
         if survey.prices.greatest < ONE {
             quantities.join(&survey.volumes);
+            volume_max = VOLUME_MAX.0.unsigned_abs();
         }
-        let mut multiplier = (FINER / last_place(tick)).max(1);
-        while quantities.greatest / FINER / multiplier > Quantity::MAX.0.into() {
+        let named = named.filter(|_| quantities.greatest / FINER > quantity_max);
+        let mut multiplier = (FINER / last_place(tick)).max(named.unwrap_or(1).into());
+        while survey.book_quantity_max / FINER / multiplier > quantity_max {
             multiplier *= 10;
         }
         let lot = (lot(survey) / FINER / multiplier).max(1);
@@ -79,18 +89,28 @@ impl Scale {
             tick: (tick * multiplier / FINER) as u64,
             lot: lot as u64,
             depth: depth as u64,
+            volume_max,
         }
     }
 
-    /// Whether a candle's volume is too large for a quantity.
-    pub(super) fn limits_volumes(&self, survey: &Survey) -> bool {
-        survey.volumes.greatest / FINER / u128::from(self.multiplier) > Quantity::MAX.0.into()
+    /// Returns the largest volume if that of a candle is cut to it.
+    pub(super) fn volume_limit(&self, survey: &Survey) -> Option<Amount> {
+        let greatest = survey.volumes.greatest / FINER / u128::from(self.multiplier);
+        (greatest > self.volume_max).then_some(Amount(self.volume_max.cast_signed()))
     }
 
     /// Converts the volume of a candle, which is rounded down to lots.
-    fn volume(&self, volume: u128) -> u64 {
-        let ours = (volume / FINER / u128::from(self.multiplier)).min(Quantity::MAX.0.into());
-        ours as u64 / self.lot * self.lot
+    fn volume(&self, volume: u128) -> u128 {
+        let ours = (volume / FINER / u128::from(self.multiplier)).min(self.volume_max);
+        ours - ours % u128::from(self.lot)
+    }
+
+    /// Converts the quantity of a trade to as many as it needs.
+    pub(super) fn trade_quantities(
+        &self,
+        quantity: u128,
+    ) -> Result<impl Iterator<Item = Quantity> + use<>> {
+        Ok(split(self.exactly(quantity, VOLUME_MAX.0.unsigned_abs())?, Quantity(self.lot)))
     }
 
     /// Converts a price. It is exact for every price that the survey has seen.
@@ -106,14 +126,18 @@ impl Scale {
     }
 
     fn quantity(&self, quantity: u128) -> Result<u64> {
+        Ok(self.exactly(quantity, Quantity::MAX.0.into())? as u64)
+    }
+
+    fn exactly(&self, quantity: u128, largest: u128) -> Result<u128> {
         let unit = FINER * u128::from(self.multiplier);
         let ours = quantity / unit;
         ensure!(
-            ours * unit == quantity && ours <= Quantity::MAX.0.into(),
+            ours * unit == quantity && ours <= largest,
             "the quantity{} does not fit 8 decimal places: round the file's quantities",
             self.multiplier_note()
         );
-        Ok(ours as u64)
+        Ok(ours)
     }
 
     fn multiplier_note(&self) -> String {

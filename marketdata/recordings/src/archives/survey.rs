@@ -48,6 +48,8 @@ pub(super) struct Survey {
     pub(super) traded: Option<(u128, u128)>,
     pub(super) prices: NumberStats,
     pub(super) quantities: NumberStats,
+    /// The largest quantity in a book, which cannot be split like that of a trade.
+    pub(super) book_quantity_max: u128,
     /// Those of candles.
     pub(super) volumes: NumberStats,
     /// The initial price with its time: the first of a trade, a top or a band, or the best of the first bids.
@@ -73,6 +75,15 @@ impl Survey {
             }
             _ => {}
         }
+        let of_book = match row.event {
+            Event::Level { quantity, .. }
+            | Event::Order { quantity, .. }
+            | Event::Fill { quantity, .. }
+            | Event::Band { quantity, .. } => quantity,
+            Event::Top { quantities: [bids, asks], .. } => bids.max(asks),
+            _ => 0,
+        };
+        self.book_quantity_max = self.book_quantity_max.max(of_book);
         if row.time > 0 {
             self.cover(row.event.topic(), (row.time, row.until()));
         }
@@ -120,6 +131,7 @@ impl Survey {
         }
         self.prices.join(&other.prices);
         self.quantities.join(&other.quantities);
+        self.book_quantity_max = self.book_quantity_max.max(other.book_quantity_max);
         self.volumes.join(&other.volumes);
         self.price = self.price.into_iter().chain(other.price).min();
         self.share(other.share_min);

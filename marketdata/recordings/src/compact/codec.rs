@@ -16,7 +16,7 @@
 //! - 10: reduced order: order id, remaining quantity
 //! - 12: fill: order id, quantity
 //! - 14: candle (version 2): open, high, low, close, volume, taker buy volume, and the close time as a difference
-//!   to the update's
+//!   to the update's. From version 4, the volumes may exceed the largest quantity
 //! - 16: a price that is passed without a trade (version 2): price, and the quantity 0
 //! - 18: the depth of a book that the engine computes (version 2): quantity
 //! - 20: mark price (version 3): price, the index as a difference to it, and the end of its validity as a
@@ -25,7 +25,7 @@
 //! - 24, 25: next funding (version 3); with 25 it has a rate: the rate and the funding time, as differences to 0
 
 use anyhow::{Context, Result, bail, ensure};
-use feed::update::{Candle, Change, ContractCoverage, Detail, Listing, MarketUpdate};
+use feed::update::{Candle, Change, ContractCoverage, Detail, Listing, MarketUpdate, VOLUME_MAX};
 use protocol::futures::{FUNDING_RATE_MAX, is_funding_rate};
 use protocol::{Amount, Price, Quantity, Side, Stamp};
 
@@ -154,19 +154,24 @@ impl Encoder {
         for price in candle.prices {
             self.last.price = self.difference(self.last.price, price.0);
         }
-        self.difference(0, candle.volume.0);
-        self.difference(0, candle.bought.0);
+        self.size(candle.volume.0.unsigned_abs(), false);
+        self.size(candle.bought.0.unsigned_abs(), false);
         self.difference(self.last.time, candle.until.0);
     }
 
-    /// Writes the difference as its digits, the number of trailing zeros and its sign. Returns `value`.
+    /// Returns `value`.
     fn difference(&mut self, last: u64, value: u64) -> u64 {
-        let (mut digits, mut zeros) = (value.abs_diff(last), 0);
+        self.size(value.abs_diff(last).into(), value < last);
+        value
+    }
+
+    /// Writes a difference as its digits, the number of trailing zeros and its sign.
+    fn size(&mut self, mut digits: u128, is_negative: bool) {
+        let mut zeros = 0;
         while digits != 0 && digits.is_multiple_of(10) && zeros < 15 {
             (digits, zeros) = (digits / 10, zeros + 1);
         }
-        self.number(u128::from(digits) << 5 | zeros << 1 | u128::from(value < last));
-        value
+        self.number(digits << 5 | zeros << 1 | u128::from(is_negative));
     }
 
     fn text(&mut self, text: &str) {
@@ -294,7 +299,7 @@ impl Decoder {
 
     fn candle(&mut self) -> Result<Candle> {
         let prices = [self.price()?, self.price()?, self.price()?, self.price()?];
-        let (volume, bought) = (self.quantity()?, self.quantity()?);
+        let (volume, bought) = (self.volume()?, self.volume()?);
         let until = self.difference(self.last.time)?;
         ensure!(until < TIME_MAX, "an update is out of bounds");
         Ok(Candle { prices, volume, bought, until: Stamp(until) })
@@ -316,12 +321,22 @@ impl Decoder {
             .context("a quantity is too large")
     }
 
+    fn volume(&mut self) -> Result<Amount> {
+        let volume = self.size()?;
+        ensure!((0..=VOLUME_MAX.0).contains(&volume), "a quantity is too large");
+        Ok(Amount(volume))
+    }
+
     fn difference(&mut self, last: u64) -> Result<u64> {
-        let number: u128 = self.number()?;
-        let zeros = 10u64.pow(number as u32 >> 1 & 15);
-        let size = u64::try_from(number >> 5).ok().and_then(|digits| digits.checked_mul(zeros));
-        let apply = if number & 1 == 0 { u64::checked_add } else { u64::checked_sub };
-        size.and_then(|size| apply(last, size)).context("a number is too large")
+        let value = self.size()?.saturating_add(last.into());
+        u64::try_from(value).ok().context("a number is too large")
+    }
+
+    fn size(&mut self) -> Result<i128> {
+        let number: i128 = self.number()?;
+        let zeros = 10i128.pow(number as u32 >> 1 & 15);
+        let size = (number >> 5).checked_mul(zeros).context("a number is too large")?;
+        Ok(if number & 1 == 0 { size } else { -size })
     }
 
     fn text(&mut self) -> Result<String> {

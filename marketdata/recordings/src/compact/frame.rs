@@ -26,8 +26,9 @@ use anyhow::{Result, bail, ensure};
 use crc32c::{crc32c, crc32c_append};
 
 pub(super) const MAGIC: &[u8; 8] = b"OUTCRYMK";
-/// Version 2 adds candles, and listings without a book. Version 3 adds mark prices and funding rates.
-pub(super) const VERSION: u32 = 3;
+/// Version 2 adds candles, and listings without a book. Version 3 adds mark prices and funding rates, and
+/// version 4 larger volumes.
+pub(super) const VERSION: u32 = 4;
 pub(super) const LISTINGS: u32 = 1;
 pub(super) const UPDATES: u32 = 2;
 pub(super) const BOOKS: u32 = 3;

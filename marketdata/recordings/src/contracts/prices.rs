@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use feed::update::{Candle, Change, MARK_VALID_NS};
 use protocol::futures::CONTRACT_PRICE_MAX;
-use protocol::{Price, Quantity, SCALE, Stamp};
+use protocol::{Amount, Price, SCALE, Stamp};
 
 use crate::formats::number::ONE;
 use crate::formats::row::{Event, Row};
@@ -35,7 +35,7 @@ impl PriceRows {
                 self.candle_until = until;
                 let prices =
                     [self.price(open)?, self.price(high)?, self.price(low)?, self.price(close)?];
-                let (volume, bought, until) = (Quantity::ZERO, Quantity::ZERO, Stamp(until));
+                let (volume, bought, until) = (Amount::ZERO, Amount::ZERO, Stamp(until));
                 Ok(vec![Change::MarkCandle(Box::new(Candle { prices, volume, bought, until }))])
             }
             Event::Ticker { mark, index, rate, funding_time } => {

@@ -71,8 +71,8 @@ pub(crate) enum Event<N> {
     /// Open, high, low and close; `bought` is the taker buy volume.
     Candle {
         prices: [N; 4],
-        volume: N,
-        bought: N,
+        volume: u128,
+        bought: u128,
         until: u64,
     },
     Level {

@@ -49,7 +49,7 @@ impl BookDepth {
                 Change::Candle(candle) => {
                     let length_ms =
                         candle.until.0.saturating_sub(update.time.0) / MILLISECOND_NS + 1;
-                    let volume = u128::from(candle.volume.0) * DEPTH_MS / u128::from(length_ms);
+                    let volume = candle.volume.0.unsigned_abs() * DEPTH_MS / u128::from(length_ms);
                     of_candle = Some(volume.max((!candle.volume.is_zero()).into()));
                     self.price = candle.prices[0];
                 }

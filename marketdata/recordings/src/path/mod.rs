@@ -30,8 +30,8 @@ pub(crate) use expanded::Expanded;
 use library::Libraries;
 use related::RelatedPaths;
 use statistics::Statistics;
-pub(crate) use trades::TRADES_MAX;
 pub use trades::step_time;
+pub(crate) use trades::{TRADES_MAX, split};
 use volume::RecentVolumes;
 pub(crate) use walk::STEPS;
 use walk::Walk;
@@ -99,7 +99,12 @@ impl CandlePaths {
             let volumes = self.volumes.entry(index).or_default();
             let volume_left =
                 volumes.share(candle, listings[index].lot, &mut trades, &mut self.trades_random);
-            all.push(trades::updates(index, &prices, (trades, volume_left), (time, candle.until)));
+            all.push(trades::updates(
+                (index, listings[index].lot),
+                &prices,
+                (trades, volume_left),
+                (time, candle.until),
+            ));
         }
         all
     }

@@ -32,7 +32,7 @@ fn listing() -> Listing {
 }
 
 fn candle(index: u64, ticks: [u64; 4], (volume, bought): (u64, u64)) -> (Stamp, Candle) {
-    let (volume, bought) = (Quantity(volume * LOT), Quantity(bought * LOT));
+    let (volume, bought) = (Quantity(volume * LOT).into(), Quantity(bought * LOT).into());
     let until = Stamp((index + 1) * MINUTE_NS - MILLISECOND_NS);
     (
         Stamp(index * MINUTE_NS),
@@ -105,6 +105,23 @@ fn the_trades_of_any_candle_add_up_to_it() {
         assert!(trades.len() <= TRADES_MAX);
         assert!(volume < TRADES_MAX as u64 || trades.iter().all(|it| it.1 > 0), "{trades:?}");
     }
+}
+
+#[test]
+fn a_huge_volume_is_split_over_more_trades() {
+    let (time, candle) = candle(0, [5, 6, 4, 5], (0, 0));
+    let volume = Amount(300 * i128::from(Quantity::MAX.0 / LOT * LOT));
+    let huge = Candle { volume, bought: Amount(volume.0 / 3), ..candle };
+    let mut traded = Amount::ZERO;
+    for update in CandlePaths::new(1).expand(&[listing()], time, &[(0, huge)]).concat() {
+        for change in update.changes {
+            if let Change::Trade { quantity, .. } = change {
+                assert!(quantity.is_valid() && quantity.0.is_multiple_of(LOT));
+                traded += quantity.into();
+            }
+        }
+    }
+    assert_eq!(traded, volume);
 }
 
 #[test]

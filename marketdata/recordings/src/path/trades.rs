@@ -7,50 +7,62 @@ use protocol::{MILLISECOND_NS, Price, Quantity, Side, Stamp};
 
 use super::walk::{MOVES, POINTS, STEPS};
 
-/// The most trades of one candle: its open, and in each step a new high, a new low and the last price.
+/// The most trades of one candle, unless some exceed the largest quantity: its open, and in each step a new high, a new low and the last price.
 pub(crate) const TRADES_MAX: usize = 1 + 3 * STEPS;
 
 /// A point of the path at which there is a trade.
 pub(super) struct PathTrade {
     pub(super) point: usize,
     pub(super) taker: Side,
-    pub(super) quantity: Quantity,
+    pub(super) lots: u128,
 }
 
 /// `volume_left` is the volume after the first trade.
 pub(super) fn updates(
-    listing: usize,
+    (listing, lot): (usize, Quantity),
     prices: &[Price; POINTS],
     (trades, volume_left): (Vec<PathTrade>, Quantity),
     (open, close): (Stamp, Stamp),
 ) -> Vec<MarketUpdate> {
-    let trade = |it: PathTrade| Change::Trade {
-        taker: it.taker,
-        price: prices[it.point],
-        quantity: it.quantity,
+    let add_trade = |trade: PathTrade, changes: &mut Vec<Change>| {
+        let (taker, price) = (trade.taker, prices[trade.point]);
+        let quantities = split(trade.lots * u128::from(lot.0.max(1)), lot);
+        changes.extend(quantities.map(|quantity| Change::Trade { taker, price, quantity }));
     };
     let mut trades = trades.into_iter().peekable();
-    let mut change_at = |point: usize| {
-        trades
-            .next_if(|it| it.point == point)
-            .map_or(Change::Waypoint { price: prices[point] }, trade)
+    let mut add_point = |point: usize, changes: &mut Vec<Change>| match trades
+        .next_if(|trade| trade.point == point)
+    {
+        Some(trade) => add_trade(trade, changes),
+        None => changes.push(Change::Waypoint { price: prices[point] }),
     };
     let update = |time, changes| MarketUpdate { listing, time, update_id: 0, changes };
     let mut updates = Vec::with_capacity(STEPS + 1);
-    updates.push(update(open, vec![change_at(0), Change::Volume { quantity: volume_left }]));
+    let mut opening = Vec::with_capacity(2);
+    add_point(0, &mut opening);
+    opening.push(Change::Volume { quantity: volume_left });
+    updates.push(update(open, opening));
     for step in 1..=STEPS {
         let first = (step - 1) * MOVES;
         let mut turns = turning_points(&prices[first..=first + MOVES]);
         let mut changes = Vec::with_capacity(turns.count_ones() as usize + 2);
         changes.push(Change::Waypoint { price: prices[first] });
         while turns != 0 {
-            changes.push(change_at(first + turns.trailing_zeros() as usize));
+            add_point(first + turns.trailing_zeros() as usize, &mut changes);
             turns &= turns - 1;
         }
         updates.push(update(step_time(open, close, step as u64), changes));
     }
-    updates[STEPS].changes.extend(trades.map(trade));
+    trades.for_each(|trade| add_trade(trade, &mut updates[STEPS].changes));
     updates
+}
+
+/// Splits a volume into as few quantities as possible, and at least one.
+pub(crate) fn split(volume: u128, lot: Quantity) -> impl Iterator<Item = Quantity> {
+    let largest = u128::from(Quantity::MAX.0 - Quantity::MAX.0 % lot.0.max(1));
+    let rests =
+        std::iter::successors(Some(volume), move |rest| (*rest > largest).then(|| rest - largest));
+    rests.map(move |rest| Quantity(rest.min(largest) as u64))
 }
 
 /// Returns a bit for the last point of a step, and for each one at which the price stops rising or falling.
@@ -103,7 +115,7 @@ pub(super) fn place(prices: &[Price; POINTS], last: &mut (Price, Side)) -> Vec<P
             Ordering::Equal => last.1,
         };
         *last = (prices[point], taker);
-        PathTrade { point, taker, quantity: Quantity::ZERO }
+        PathTrade { point, taker, lots: 0 }
     };
     points.into_iter().map(trade).collect()
 }

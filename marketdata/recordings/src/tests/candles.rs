@@ -28,7 +28,7 @@ pub(super) fn candles(given: &Fixture) -> Vec<String> {
                 "{}..{} {prices},{}",
                 ms(update.time),
                 ms(candle.until),
-                short(candle.volume.0)
+                short(candle.volume.0 as u64)
             ))
         })
     });
@@ -244,6 +244,23 @@ fn whole_numbers_do_not_make_tick_and_lot_coarse() {
     let without =
         given(NAME, format!("time,open,high,low,close\n{MS},1,1,1,1\n{},1,1,1,1", MS + 1_000));
     assert_eq!(candles(&without)[0], "0..999 1,1,1,1,0");
+}
+
+#[test]
+fn a_coin_with_a_huge_volume_keeps_its_unit_unless_its_scaled_name_is_given() {
+    let row = |minute: u64| {
+        format!("{},0.000012,0.000013,0.000011,0.000012,500000000000\n", MS + minute * 60_000)
+    };
+    let text = format!("time,open,high,low,close,volume\n{}{}", row(0), row(1));
+    let mut pepe = given("PEPEUSDT_1m.csv", text);
+    let recording = pepe.open();
+    assert_eq!(recording.listings()[0].multiplier, 1);
+    let first = recording.recorded_updates().unwrap().next().unwrap().unwrap();
+    let Some(Change::Candle(candle)) = first.changes.last() else { panic!("{first:?}") };
+    assert_eq!(candle.volume.to_string(), "500000000000.00000000");
+    pepe.options.symbols = vec!["10PEPEUSDT".to_owned()];
+    let scaled = pepe.open().listings()[0].clone();
+    assert_eq!((scaled.multiplier, scaled.base.as_str()), (10, "PEPE"));
 }
 
 #[test]
