@@ -122,7 +122,7 @@ fn number(entry: &Value, field: &str) -> Option<u64> {
     Price::parse(entry[field].as_str()?).ok().map(|it| it.0).filter(|it| *it > 0)
 }
 
-/// The listing has the tick, the lot and the minimum notional already.
+/// The listing has the minimum notional already.
 fn set_filter(filters: &mut Filters, given: &Value) -> Option<()> {
     let lots = || {
         let [min, max, step] = ["minQty", "maxQty", "stepSize"].map(|it| number(given, it));
@@ -131,6 +131,7 @@ fn set_filter(filters: &mut Filters, given: &Value) -> Option<()> {
     filters.present |= match given["filterType"].as_str()? {
         "PRICE_FILTER" => {
             let (min, max) = number(given, "minPrice").zip(number(given, "maxPrice"))?;
+            filters.price.tick = number(given, "tickSize").map_or(filters.price.tick, Price);
             // Ticks are counted from the minimum here.
             let min = Price(min.next_multiple_of(filters.price.tick.0.max(1)));
             (filters.price.min, filters.price.max) = (min, Price(max));

@@ -63,8 +63,13 @@ pub(crate) fn define(
             ("binance", other) | (other, "spot") => format!("_{other}"),
             _ => format!("_{venue}_{market}"),
         };
-        let defined = define_one(listing, &suffix.to_uppercase().replace('-', "_"), is_contract)
-            .with_context(|| format!("{symbol} of {venue} cannot be an instrument here"))?;
+        let mut listing = listing.clone();
+        if !is_live && listing.exchange_info.is_none() && listing.notional_min.is_zero() {
+            listing.notional_min = usual_order_value_min(&listing.quote);
+        }
+        let defined =
+            define_one(&listing, &suffix.to_uppercase().replace('-', "_"), is_contract)
+                .with_context(|| format!("{symbol} of {venue} cannot be an instrument here"))?;
         ensure!(
             symbols.insert(defined.definition.symbol),
             "{symbol} of {venue} and another one would both be {}: leave one out",
@@ -73,6 +78,18 @@ pub(crate) fn define(
         all.push(Instrument { source: Source::Flag("mirror".to_owned()), ..defined });
     }
     Ok(all)
+}
+
+/// Binance's usual minimum of an order's value; 0 for a quote asset that it does not have.
+fn usual_order_value_min(quote: &str) -> Amount {
+    let units = match quote {
+        "USDT" | "USDC" | "FDUSD" | "BUSD" | "TUSD" | "EUR" => 5 * SCALE,
+        "BNB" => SCALE / 100,
+        "ETH" => SCALE / 1_000,
+        "BTC" => SCALE / 10_000,
+        _ => 0,
+    };
+    Amount(units.into())
 }
 
 pub(crate) fn define_one(listing: &Listing, suffix: &str, is_contract: bool) -> Result<Instrument> {
@@ -114,6 +131,7 @@ fn by_grid(listing: &Listing, mut open: InstrumentDefinition) -> InstrumentDefin
     filters.lot_size = LotSize { min: *lot, max: Quantity(FILTER_MAX), step: *lot };
     (filters.notional.min, filters.notional.max) =
         (listing.notional_min, Amount(FILTER_MAX.into()));
+    filters.notional.apply_min_to_market = !listing.notional_min.is_zero();
     InstrumentDefinition { default_stp_mode: StpMode::ExpireMaker, ..open }
 }
 

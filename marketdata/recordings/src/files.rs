@@ -45,6 +45,8 @@ pub(crate) struct Files {
     pub(crate) contracts: Vec<(Input, Format, ContractData)>,
     pub(crate) compact: Vec<Input>,
     pub(crate) captures: Vec<(Capture, Vec<PathBuf>)>,
+    /// Binance's exchangeInfo responses. They are among `captures` instead if there are messages of a feed.
+    pub(crate) exchange_infos: Vec<Input>,
 }
 
 enum Content {
@@ -52,6 +54,7 @@ enum Content {
     Archive(Vec<Format>),
     Contract(Vec<Format>, ContractData),
     Compact,
+    ExchangeInfo,
     Capture(Capture, &'static str),
     /// Not market data, with the reason.
     Other(String),
@@ -67,6 +70,12 @@ impl Files {
             if let Err(error) = files.add_named(&whole, options, findings) {
                 findings.rejections.push(error);
             }
+        }
+        let has_others = !files.archives.is_empty() || !files.compact.is_empty();
+        if !has_others || files.captures.iter().any(|(kind, _)| *kind == Capture::Feed) {
+            std::mem::take(&mut files.exchange_infos)
+                .iter()
+                .for_each(|file| files.add_capture(Capture::Feed, &file.path));
         }
         files
     }
@@ -93,6 +102,10 @@ impl Files {
                     self.contracts.extend(formats.into_iter().map(|it| (input.clone(), it, data)))
                 }
                 Content::Compact => self.compact.push(input),
+                Content::ExchangeInfo => {
+                    findings.files.push(format!("{input}: an exchangeInfo response"));
+                    self.exchange_infos.push(input);
+                }
                 Content::Capture(kind, what) => {
                     findings.files.push(format!("{input}: {what}"));
                     self.add_capture(kind, &input.path);
@@ -181,7 +194,9 @@ fn for_futures(path: &Path, content: Content, options: &Options) -> Content {
         || Content::Other("--mark takes candles of mark prices, and these are none".into());
     let mut formats = match content {
         Content::Archive(formats) => formats,
-        Content::Compact | Content::Capture(..) if is_named_mark => return not_marks(),
+        Content::Compact | Content::ExchangeInfo | Content::Capture(..) if is_named_mark => {
+            return not_marks();
+        }
         other => return other,
     };
     let has = |part: &&str| path.to_string_lossy().contains(part);
@@ -208,7 +223,9 @@ fn leave_out_unnamed(all: &mut [(Input, Content)], options: &Options) {
         }
         _ => None,
     };
-    if all.iter().any(|it| !matches!(it.1, Content::Other(_)) && unnamed(it).is_none()) {
+    if all.iter().any(|it| {
+        !matches!(it.1, Content::Other(_) | Content::ExchangeInfo) && unnamed(it).is_none()
+    }) {
         for it in all {
             if let Some(error) = unnamed(it) {
                 it.1 = Content::Other(error.to_string());
@@ -286,7 +303,7 @@ fn content(input: &Input) -> Result<Content> {
     }
     Ok(match kind {
         Some(Kind::FeedRecording) => Content::Capture(Capture::Feed, "messages of a feed"),
-        Some(Kind::ExchangeInfo) => Content::Capture(Capture::Feed, "an exchangeInfo response"),
+        Some(Kind::ExchangeInfo) => Content::ExchangeInfo,
         Some(Kind::Lobster) => Content::Capture(Capture::Lobster, "LOBSTER messages"),
         Some(Kind::Bitstamp) => Content::Capture(Capture::Bitstamp, "Bitstamp order events"),
         Some(Kind::CmeMbo) => Content::Capture(Capture::Mbo, "Databento market by order"),

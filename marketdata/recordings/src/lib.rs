@@ -20,6 +20,7 @@ mod convert;
 mod databento;
 mod date;
 mod files;
+mod filters;
 mod formats;
 mod gaps;
 mod generated;

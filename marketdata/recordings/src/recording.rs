@@ -17,6 +17,7 @@ use crate::caveats;
 use crate::compact::CompactFile;
 use crate::contracts::{self, ContractFiles, MarkPaths};
 use crate::files::Files;
+use crate::filters;
 use crate::formats::number::divisor;
 use crate::gaps::WithGaps;
 use crate::generated::GeneratedTrades;
@@ -220,6 +221,7 @@ impl Recording {
         let mut indices = BTreeMap::new();
         let mut files = Files::of(paths, options, findings);
         let contract_files = std::mem::take(&mut files.contracts);
+        let exchange_infos = std::mem::take(&mut files.exchange_infos);
         let parts = parts(files, options, findings);
         let mut recording = Recording {
             parts: Vec::new(),
@@ -252,6 +254,7 @@ impl Recording {
         }
         let contracts =
             ContractFiles::open(contract_files, &mut recording.listings, options, findings);
+        filters::add(&exchange_infos, &mut recording.listings, options.is_futures, findings)?;
         recording.warnings = [findings.notes.as_slice(), &findings.damage].concat();
         if !findings.symbols.is_empty() {
             recording.check_symbols(options, findings)?;
