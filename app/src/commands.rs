@@ -141,10 +141,22 @@ fn engine_of(data: &Path) -> Result<Engine> {
 }
 
 pub(crate) fn load(settings: &arguments::Settings, durability: Option<&str>) -> Result<Config> {
+    load_with_names(settings, durability, config::Names::OfFile)
+}
+
+pub(crate) fn load_with_names(
+    settings: &arguments::Settings,
+    durability: Option<&str>,
+    names: config::Names,
+) -> Result<Config> {
     let mut flags = Vec::new();
     for set in &settings.set {
         let (key, value) =
             set.split_once('=').with_context(|| format!("--set {set}: expected KEY=VALUE"))?;
+        anyhow::ensure!(
+            !key.trim().starts_with("fees."),
+            "--set {set}: fees are not a local setting: use --fee, or a file with --config"
+        );
         flags.push((key.trim().to_owned(), value.trim().to_owned()));
     }
     if let Some(data) = &settings.data {
@@ -153,7 +165,8 @@ pub(crate) fn load(settings: &arguments::Settings, durability: Option<&str>) -> 
     if let Some(durability) = durability {
         flags.push(("log.durability".to_owned(), durability.to_owned()));
     }
-    let config = config::load(settings.config.as_deref(), config::environment(), &flags)?;
+    let config =
+        config::load_with_names(settings.config.as_deref(), config::environment(), &flags, names)?;
     crate::logging::set_format(config.local.log_format);
     Ok(config)
 }

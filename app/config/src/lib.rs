@@ -20,6 +20,7 @@ pub mod import;
 mod key;
 pub mod local;
 mod mirror;
+mod names;
 pub mod plan;
 mod reader;
 mod rules;
@@ -37,6 +38,7 @@ pub use key::{Material, SECRET_LENGTH_MAX};
 pub use local::{Durability, Fused, Local, LogFormat, SETTINGS, Waiting};
 pub use mirror::Mirror;
 pub use plan::{Plan, PlanError, plan, plan_with_demo};
+pub use reader::Names;
 pub use source::{ConfigError, EffectiveValue, FileLocation, Source};
 pub use venue::{Account, Deposit, Fees, Instrument, Key, Limits, RateLimit, Risk, Venue};
 
@@ -68,7 +70,7 @@ pub struct Config {
 /// It reads nothing else: a key that names another file is rejected.
 pub fn parse(text: &str, name: &str) -> Result<Config, ConfigError> {
     let reject = |path: &Path| Err(format!("{} cannot be read from here", path.display()));
-    read(Some((text, name)), [], &[], &reject)
+    read(Some((text, name)), [], &[], &reject, Names::OfFile)
 }
 
 /// Reads the layers: the file if there is one, the environment ([`environment`]), and flags as (key, value): `("log.durability", "sync")`.
@@ -79,8 +81,18 @@ pub fn load(
     variables: impl IntoIterator<Item = (String, String)>,
     flags: &[(String, String)],
 ) -> Result<Config, ConfigError> {
+    load_with_names(file, variables, flags, Names::OfFile)
+}
+
+/// Like [`load`], for a file that may be used with the demo or with other markets.
+pub fn load_with_names(
+    file: Option<&Path>,
+    variables: impl IntoIterator<Item = (String, String)>,
+    flags: &[(String, String)],
+    names: Names,
+) -> Result<Config, ConfigError> {
     let Some(path) = file else {
-        return read(None, variables, flags, &|_| Err("no file".to_string()));
+        return read(None, variables, flags, &|_| Err("no file".to_string()), names);
     };
     let name = path.display().to_string();
     let bytes = read_bounded(path, CONFIG_BYTES_MAX).map_err(|what| {
@@ -103,7 +115,7 @@ pub fn load(
         read_bounded(&path, gateway_core::exchange_info::EXCHANGE_INFO_BYTES_MAX)
             .map_err(|what| format!("{}: {what}", path.display()))
     };
-    read(Some((&text, &name)), variables, flags, &read_file)
+    read(Some((&text, &name)), variables, flags, &read_file, names)
         .map_err(|wrong| wrong_file.unwrap_or(wrong))
 }
 
@@ -134,6 +146,7 @@ fn read(
     variables: impl IntoIterator<Item = (String, String)>,
     flags: &[(String, String)],
     read_file: venue::ReadFile<'_>,
+    names: Names,
 ) -> Result<Config, ConfigError> {
     let mut layers = Layers::new();
     let mut venue = venue::default_venue();
@@ -143,7 +156,7 @@ fn read(
         let table = document.parse()?;
         let mut top = Section::top(&document, &table);
         layers.file(&mut top)?;
-        venue = venue::read(&mut top, read_file)?;
+        venue = venue::read(&mut top, read_file, names)?;
         fault_rules = fault::read(&mut top)?;
         top.finish()?;
         values = document.into_noted();

@@ -9,7 +9,7 @@ use super::local::IDEMPOTENCY_WINDOW;
 use super::rules::{calendar_text, risk_text, rules_fields};
 use super::source::{ConfigError, Source};
 use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
-use super::{Account, Config, history};
+use super::{Account, Config, history, names};
 use engine::{Engine, RULES_VERSION};
 use gateway_core::exchange_info::shape::{
     CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
@@ -144,8 +144,12 @@ pub fn plan_with_demo(
     let is_deposit = |it: &Step| matches!(it.command, Command::Transfer(_));
     let (demo_deposits, mut steps): (Vec<_>, Vec<_>) =
         of_demo.steps.into_iter().partition(is_deposit);
-    let (deposits, others): (Vec<_>, Vec<_>) = configured.steps.into_iter().partition(is_deposit);
-    steps.extend([others, contracts, deposits, demo_deposits].concat());
+    let may_need_contract = |step: &Step| {
+        is_deposit(step) || matches!(step.command, Command::SetFees(_) | Command::SetRiskLimits(_))
+    };
+    let (later, earlier): (Vec<_>, Vec<_>) =
+        configured.steps.into_iter().partition(may_need_contract);
+    steps.extend([earlier, contracts, later, demo_deposits].concat());
     Plan { steps, ..configured }.checked()
 }
 
@@ -165,7 +169,8 @@ pub fn without_collisions(demo: &Config, configured: &Venue, state: &VenueState)
 
 fn check_names(venues: &[&Venue], state: &VenueState) -> Result<(), PlanError> {
     let instruments = venues.iter().flat_map(|it| &it.instruments);
-    let found: Vec<_> = instruments.filter_map(|it| collision(it, venues, state)).collect();
+    let mut found: Vec<_> = instruments.filter_map(|it| collision(it, venues, state)).collect();
+    found.extend(names::undefined(venues, state));
     if found.is_empty() { Ok(()) } else { Err(PlanError(found)) }
 }
 

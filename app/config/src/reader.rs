@@ -10,6 +10,14 @@ use std::sync::Arc;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+/// Which symbols, accounts and assets the fees, risk limits and balances of a file may name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Names {
+    OfFile,
+    /// Any. The plan checks them.
+    AlsoOthers,
+}
+
 pub(crate) type Result<T> = std::result::Result<T, ConfigError>;
 
 /// One file and what was read of it.

@@ -374,7 +374,14 @@ fn later_layers_win_and_report_their_origin() {
     let environment =
         given(&[("OUTCRY_LOG_SEGMENT_BYTES", "131072"), ("OUTCRY_LOG_ASYNC_INTERVAL_MS", "6")]);
     let flags = given(&[("log.async_interval_ms", "7"), ("threads.cores", "3,2")]);
-    let config = read(Some((file, "t.toml")), environment, &flags, &|_| unreachable!()).unwrap();
+    let config = read(
+        Some((file, "t.toml")),
+        environment,
+        &flags,
+        &|_| unreachable!(),
+        crate::Names::OfFile,
+    )
+    .unwrap();
     assert_eq!(config.local.durability, Durability::Sync);
     assert_eq!(config.local.segment_bytes, 131_072);
     assert_eq!(config.local.async_interval.as_millis(), 7);

@@ -4,7 +4,7 @@ use super::filters::filters;
 use super::generated::{self, Prices};
 use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, public_key};
 use super::mirror::{self, Mirror};
-use super::reader::{Item, Result, Section};
+use super::reader::{Item, Names, Result, Section};
 use super::source::{ConfigError, Source, did_you_mean};
 use super::spot_options::{instrument_options, self_trade_prevention};
 use super::{contract_table, history, rules};
@@ -228,6 +228,7 @@ impl Venue {
 pub(crate) struct VenueReader<'f> {
     venue: Venue,
     read_file: ReadFile<'f>,
+    names: Names,
     /// Indexes into the venue's list of instruments.
     symbols: BTreeMap<Symbol, usize>,
     /// Symbols with a table of their own. A table replaces an imported definition, but never another table.
@@ -254,10 +255,15 @@ fn default_rate_limits() -> Vec<RateLimit> {
     limits.collect()
 }
 
-pub(crate) fn read(top: &mut Section<'_, '_>, read_file: ReadFile<'_>) -> Result<Venue> {
+pub(crate) fn read(
+    top: &mut Section<'_, '_>,
+    read_file: ReadFile<'_>,
+    names: Names,
+) -> Result<Venue> {
     let mut reader = VenueReader {
         venue: default_venue(),
         read_file,
+        names,
         symbols: BTreeMap::new(),
         tables: BTreeMap::new(),
         assets: BTreeSet::new(),
@@ -293,7 +299,7 @@ pub(crate) fn read(top: &mut Section<'_, '_>, read_file: ReadFile<'_>) -> Result
     Ok(reader.venue)
 }
 
-fn listed(names: impl Iterator<Item = impl ToString>) -> String {
+pub(crate) fn listed(names: impl Iterator<Item = impl ToString>) -> String {
     const LISTED_MAX: usize = 20;
     let mut listed: Vec<String> = names.map(|name| name.to_string()).collect();
     let more = listed.len().saturating_sub(LISTED_MAX);
@@ -490,7 +496,8 @@ impl VenueReader<'_> {
 
     fn asset(&self, name: &str, at: &Item<'_, '_>) -> Result<AssetName> {
         // The assets of mirrors are known only at start-up, which rejects unknown ones.
-        let is_known = |it: &AssetName| self.assets.contains(it) || !self.venue.mirrors.is_empty();
+        let has_others = self.names == Names::AlsoOthers || !self.venue.mirrors.is_empty();
+        let is_known = |it: &AssetName| has_others || self.assets.contains(it);
         let asset = AssetName::new(name).ok().filter(is_known);
         let unknown = || {
             let near = did_you_mean(name, self.assets.iter().map(|it| it.as_str()));
@@ -545,6 +552,14 @@ impl VenueReader<'_> {
                 Err(at.error(format!("`{}`: no account {name}{near}", at.path), allowed))
             }
         }
+    }
+
+    fn may_name_account(&self, name: AccountName, at: &Item<'_, '_>) -> Result<()> {
+        if self.names == Names::AlsoOthers { Ok(()) } else { self.account_exists(name, at) }
+    }
+
+    fn may_name_symbol(&self, symbol: &Symbol) -> bool {
+        self.names == Names::AlsoOthers || self.symbols.contains_key(symbol)
     }
 
     fn no_instrument(&self, symbol: &str, at: &Item<'_, '_>) -> ConfigError {
@@ -637,7 +652,7 @@ impl VenueReader<'_> {
             self.venue.fees.push(Fees { scope: FeeScope::Venue, name: Text::EMPTY, rates, source });
         }
         for (symbol, item) in section.section("instrument")?.entries() {
-            let name = Symbol::new(symbol).ok().filter(|name| self.symbols.contains_key(name));
+            let name = Symbol::new(symbol).ok().filter(|name| self.may_name_symbol(name));
             let Some(name) = name else {
                 return Err(self.no_instrument(symbol, &item));
             };
@@ -646,7 +661,7 @@ impl VenueReader<'_> {
         for (account, item) in section.section("account")?.entries() {
             let name = AccountName::new(account);
             let name = name.map_err(|error| item.error(error.to_string(), "1 to 32 bytes"))?;
-            self.account_exists(name, &item)?;
+            self.may_name_account(name, &item)?;
             self.fee_table(FeeScope::Account, name, item.section()?)?;
         }
         section.finish()
@@ -656,7 +671,7 @@ impl VenueReader<'_> {
         let account: AccountName = match section.take("account") {
             Some(at) => {
                 let name = at.name()?;
-                self.account_exists(name, &at)?;
+                self.may_name_account(name, &at)?;
                 name
             }
             None => AccountName::EMPTY,
@@ -664,7 +679,7 @@ impl VenueReader<'_> {
         let symbol: Symbol = match section.take("symbol") {
             Some(at) => {
                 let symbol = at.name()?;
-                if !self.symbols.contains_key(&symbol) {
+                if !self.may_name_symbol(&symbol) {
                     return Err(self.no_instrument(symbol.as_str(), &at));
                 }
                 symbol

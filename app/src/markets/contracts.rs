@@ -2,14 +2,16 @@
 //! (docs/reference/futures-markets.md).
 
 use anyhow::{Context, Result, bail, ensure};
-use config::{Config, Instrument, contract};
+use config::{Config, Fees, Instrument, contract};
 use feed::escaped::Escaped;
 use feed::update::{ContractCoverage, Detail, Listing};
 use inspect::point_in_time::utc;
 use pnl::text::exact;
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{Filters, LotSize, Symbol, filter};
-use protocol::{Amount, InstrumentDefinition, MINUTE_NS, Price, Quantity, SCALE, SECOND_NS, Stamp};
+use protocol::{
+    Amount, FeeScope, InstrumentDefinition, MINUTE_NS, Price, Quantity, SCALE, SECOND_NS, Stamp,
+};
 use recordings::uncovered;
 use serde_json::Value;
 
@@ -115,6 +117,23 @@ pub(crate) fn set_fixed_rates(
         }
     }
     Ok(())
+}
+
+/// Adds a warning to the first contract for which a plain `[fees]` may have been meant.
+pub(crate) fn warn_of_spot_fees(contracts: &mut [MirroredContract], fees: &[Fees]) {
+    let has_scope = |scope| fees.iter().any(|fees| fees.scope == scope);
+    let lacks_fees =
+        |contract: &&mut MirroredContract| fees.iter().all(|fees| fees.name != contract.symbol);
+    if has_scope(FeeScope::Venue)
+        && !has_scope(FeeScope::Account)
+        && let Some(contract) = contracts.iter_mut().find(lacks_fees)
+    {
+        contract.warnings.push(format!(
+            "[fees] applies to spot alone, so futures pay their default fees. Set those with --fee, or with \
+             [fees.instrument.\"{}\"].",
+            contract.symbol
+        ));
+    }
 }
 
 /// A decimal string above 0, in units of 10^-8.

@@ -164,7 +164,8 @@ impl Sources {
             let recorded = |span| MirroredContract::recorded(listing, (symbol, terms), span);
             Some(span.map_or_else(|| Ok(MirroredContract::live(symbol, terms)), recorded))
         });
-        let contracts = contracts.collect::<Result<_>>()?;
+        let mut contracts: Vec<_> = contracts.collect::<Result<_>>()?;
+        contracts::warn_of_spot_fees(&mut contracts, &config.venue.fees);
         let instruments = Vec::from_iter(defined.iter().map(|it| it.definition));
         let listed: Vec<_> = instruments.iter().map(|it| it.symbol).zip(listings.clone()).collect();
         for table in config.venue.mirrors.iter().filter(|it| !it.symbol.is_empty()) {

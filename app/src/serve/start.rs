@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, ensure};
 use bus::Readers;
-use config::Config;
+use config::{Config, Names};
 use node::LogGap;
 use replication::{Clock, RecordedClock, SystemClock};
 use rustix::fs::Access;
@@ -17,7 +17,7 @@ use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
 use super::{certificate, demo, descriptors, publishing, web_ui};
-use crate::commands::load;
+use crate::commands::load_with_names;
 use crate::feed::generated::expand_source;
 use crate::generated::symbols::{DemoMarket, Pair};
 use crate::markets::Markets;
@@ -65,7 +65,9 @@ impl<'a> Startup<'a> {
         if let Some(listen) = &args.listen {
             settings.set.push(format!("server.listen={listen}"));
         }
-        let mut config = load(&settings, None)?;
+        let names =
+            if args.demo || !markets.is_empty() { Names::AlsoOthers } else { Names::OfFile };
+        let mut config = load_with_names(&settings, None, names)?;
         config.local.feed.sources.extend(markets.feed.iter().flat_map(|book| expand_source(book)));
         if args.demo && !config.is_given("limits.retention_bytes_max") {
             config.local.retention_bytes_max = demo::RETENTION_BYTES.into();
