@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use certify::text::one_line;
 use pnl::text::{Figures, rounded, signed, time};
-use pnl::{History, Ratio, Summary};
+use pnl::{History, Ratio, SHARPE_DAYS_MIN, Summary};
 use protocol::futures::LiquidationBegan;
 use protocol::text::grouped;
 use protocol::{Amount, InstrumentId, MILLISECOND_NS, Stamp};
@@ -247,7 +247,11 @@ impl Outcome {
                 format!("{}, {revalued} of {all} fills at the next recorded price", summary.quote);
             result.push(("Revalued profit", signed(summary.money(it.profit(summary))), remark));
         }
-        result.push(("Sharpe ratio", number(history.sharpe_ratio()), String::new()));
+        let sharpe_ratio = history.sharpe_ratio();
+        let lacks = sharpe_ratio
+            .is_none()
+            .then(|| format!("needs {SHARPE_DAYS_MIN} days with changing values"));
+        result.push(("Sharpe ratio", number(sharpe_ratio), lacks.unwrap_or_default()));
         trading.insert(2, ("Profit factor", number(history.profit_factor()), String::new()));
         [result, money, trading]
     }

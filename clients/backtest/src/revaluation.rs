@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use feed::update::Candle;
 use pnl::text::signed;
 use pnl::{FillRow, Summary, mul_div};
 use protocol::{Amount, Price, Side, Stamp};
@@ -19,9 +20,15 @@ pub struct Revaluation {
 
 impl Revaluation {
     /// Adds a fill up to the end of a candle, which has generated prices during these times.
-    pub fn add(&mut self, fill: &FillRow, generated: &RangeInclusive<Stamp>, close: Price) {
-        // The recorded high and low decide about a limit order from before, unless a stop could have come first.
-        let is_decided = fill.is_maker && fill.placed.max(fill.last_stop) < *generated.start();
+    pub fn add(&mut self, fill: &FillRow, generated: &RangeInclusive<Stamp>, candle: &Candle) {
+        let [_, high, low, close] = candle.prices;
+        // The recorded high and low decide about an order from before, unless the candle has reached another one too.
+        let is_reached = |(price, open_until): (Price, Stamp)| {
+            open_until >= *generated.start() && (low..=high).contains(&price)
+        };
+        let is_decided = fill.wait.is_some_and(|wait| {
+            wait.since < *generated.start() && !wait.others.into_iter().flatten().any(is_reached)
+        });
         if is_decided || !generated.contains(&fill.time) {
             return;
         }

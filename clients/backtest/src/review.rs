@@ -37,7 +37,7 @@ pub fn revalue(
         };
         let generated = played(step_time(update.time, candle.until, 1))..=played(candle.until);
         while let Some(fill) = fills.pop_front_if(|it| it.time <= *generated.end()) {
-            all.add(fill, &generated, candle.prices[3]);
+            all.add(fill, &generated, candle);
         }
     }
     all

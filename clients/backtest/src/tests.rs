@@ -38,8 +38,7 @@ fn outcome(minutes: u64) -> Outcome {
                 commission: Amount(1_000),
                 commission_asset: quote,
                 expected: None,
-                placed: time,
-                last_stop: Stamp(0),
+                wait: None,
             });
             tracker.close_order(order);
         }

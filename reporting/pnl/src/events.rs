@@ -11,9 +11,9 @@ use protocol::{
 };
 
 use crate::source_changes::SourceChanges;
-use crate::stops::StopOrders;
 use crate::summary::{RejectedOrders, Summary, TooLarge};
 use crate::tracker::{Fill, Tracker};
+use crate::waiting::WaitingOrders;
 
 /// An open order of the account.
 #[derive(Debug, Clone, Copy)]
@@ -21,7 +21,6 @@ struct OpenOrder {
     /// 0 if it has none, or if it trails the market.
     stop_price: Price,
     expected: Option<Price>,
-    placed: Stamp,
 }
 
 /// A mirror whose source has not traded yet. Its price is the middle of its book.
@@ -50,7 +49,7 @@ pub struct EventTracker {
     triggers: BTreeMap<AlgoId, Price>,
     /// The order that an algo order or a liquidation is about to place, and the trigger price.
     triggered: Option<(OrderId, Option<Price>)>,
-    stops: StopOrders,
+    waiting: WaitingOrders,
     sources: SourceChanges,
     /// The wallets that the tracker does not cover, in which the account has had positions.
     other_wallets: BTreeSet<AssetId>,
@@ -70,7 +69,7 @@ impl EventTracker {
             changed_balances: BTreeMap::new(),
             triggers: BTreeMap::new(),
             triggered: None,
-            stops: StopOrders::default(),
+            waiting: WaitingOrders::default(),
             sources: SourceChanges::default(),
             other_wallets: BTreeSet::new(),
         }
@@ -84,7 +83,7 @@ impl EventTracker {
             self.end_command();
         }
         self.tracker.advance(stamp);
-        own.into_iter().for_each(|account| self.stops.apply(event, account, stamp));
+        own.into_iter().for_each(|account| self.waiting.apply(event, account, stamp));
         match event {
             Event::AssetDefined(it) => self.tracker.define_asset(it.asset, it.name.as_str()),
             Event::InstrumentDefined(it) => {
@@ -237,14 +236,13 @@ impl EventTracker {
         let stop_price = if trails { Price::ZERO } else { request.stop_price };
         let trigger = self.triggered.take().filter(|it| it.0 == order).map(|it| it.1);
         let expected = trigger.unwrap_or_else(|| self.tracker.last_price(request.instrument));
-        self.orders.insert(order, OpenOrder { stop_price, expected, placed: self.tracker.now });
+        self.orders.insert(order, OpenOrder { stop_price, expected });
     }
 
     /// An order meets the book, later than it was accepted.
     fn arrive(&mut self, order: OrderId, instrument: InstrumentId, is_triggered: bool) {
         if let Some(open) = self.orders.get_mut(&order) {
             let stop_price = Some(open.stop_price).filter(|it| is_triggered && !it.is_zero());
-            open.placed = self.tracker.now;
             open.expected = stop_price.or(self.tracker.last_price(instrument));
         }
     }
@@ -275,10 +273,10 @@ impl EventTracker {
             commission: filled.commission,
             commission_asset: filled.commission_asset,
             expected: self.orders.get(&order).and_then(|it| it.expected),
-            placed: self.orders.get(&order).map_or(time, |it| it.placed),
-            last_stop: self.stops.last_open(instrument, time),
+            wait: self.waiting.wait_of(filled, time),
         });
         if filled.status == OrderStatus::Filled {
+            self.waiting.complete(order);
             self.close(order);
         }
     }

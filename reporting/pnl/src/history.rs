@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use protocol::{Amount, InstrumentId, OrderId, Price, Quantity, SECOND_NS, Side, Stamp};
 
 use crate::math::{Ratio, UNIT, mul_div};
+use crate::waiting::Wait;
 
 /// Fills and round trips beyond this number are counted, but not listed.
 pub const ROWS_MAX: usize = 1_000_000;
@@ -12,6 +13,8 @@ pub const ROWS_MAX: usize = 1_000_000;
 const INTERVALS_MAX: u64 = 500;
 /// The same for the curves that charts zoom into.
 const FINE_INTERVALS_MAX: u64 = 2_000;
+/// A shorter run says nothing about a year.
+pub const SHARPE_DAYS_MIN: u64 = 30;
 const YEAR_NS: u64 = 365 * 86_400 * SECOND_NS;
 /// Candles are kept for this many symbols, and for all that the account trades.
 const UNTRADED_SYMBOLS_MAX: usize = 64;
@@ -56,10 +59,7 @@ pub struct FillRow {
     pub value: Amount,
     pub fee: Amount,
     pub slippage: Amount,
-    /// When its order was placed, moved or activated.
-    pub placed: Stamp,
-    /// When the account last had a stop order on the symbol.
-    pub last_stop: Stamp,
+    pub wait: Option<Wait>,
 }
 
 /// An order that sold something or closed a position, with its result. Amounts are in the quote asset of the report.
@@ -133,11 +133,17 @@ impl History {
     }
 
     /// The mean return of the intervals divided by its standard deviation, scaled to a year. An interval without a
-    /// price has the return 0.
+    /// price has the return 0. It is `None` for a run of fewer than [`SHARPE_DAYS_MIN`] days or intervals.
     pub fn sharpe_ratio(&self) -> Option<Ratio> {
         let [first, last] =
             [self.equity.first()?, self.equity.last()?].map(|it| it.time.0 / self.interval_ns);
-        let count = i128::from(last - first + 1);
+        let count = last - first + 1;
+        if count < SHARPE_DAYS_MIN
+            || count * self.interval_ns < SHARPE_DAYS_MIN * 86_400 * SECOND_NS
+        {
+            return None;
+        }
+        let count = i128::from(count);
         let (mut before, mut sum, mut squares) = (UNIT, 0, 0);
         for growth in self.equity.iter().map(|it| UNIT + it.total_return.0) {
             let change = mul_div(growth - before, UNIT, before);

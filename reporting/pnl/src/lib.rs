@@ -16,21 +16,22 @@ mod ledger;
 mod math;
 mod prices;
 mod source_changes;
-mod stops;
 mod summary;
 #[cfg(test)]
 mod tests;
 pub mod text;
 mod totals;
 mod tracker;
+mod waiting;
 
 pub use events::EventTracker;
 pub use futures::FuturesSummary;
-pub use history::{Candle, EquityPoint, FillRow, History, ROWS_MAX, RoundTrip};
+pub use history::{Candle, EquityPoint, FillRow, History, ROWS_MAX, RoundTrip, SHARPE_DAYS_MIN};
 pub use math::{Ratio, mul_div};
 pub use prices::default_quote;
 pub use summary::{RejectedOrders, Summary, SymbolSummary, TooLarge};
 pub use tracker::{Fill, Tracker};
+pub use waiting::Wait;
 
 /// The account that owns the orders of all mirrors.
 pub const MIRROR_ACCOUNT: &str = "outcry-mirror";

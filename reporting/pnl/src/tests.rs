@@ -49,8 +49,7 @@ fn run(quote: &str, script: &str) -> Tracker {
                     commission: amount(fee),
                     commission_asset: asset(fee_asset),
                     expected,
-                    placed: Stamp(0),
-                    last_stop: Stamp(0),
+                    wait: None,
                 });
                 tracker.close_order(order);
             }

@@ -11,6 +11,7 @@ use crate::ledger::{Holding, Lot};
 use crate::math::{LIMIT, Ratio, mul_div};
 use crate::prices::{Pair, Prices};
 use crate::totals::Totals;
+use crate::waiting::Wait;
 
 /// The growth of an account that has neither gained nor lost.
 const NO_GROWTH: i128 = 10i128.pow(18);
@@ -29,9 +30,7 @@ pub struct Fill {
     pub commission_asset: AssetId,
     /// The price against which a taker's slippage is measured.
     pub expected: Option<Price>,
-    /// As in [`FillRow`].
-    pub placed: Stamp,
-    pub last_stop: Stamp,
+    pub wait: Option<Wait>,
 }
 
 impl Fill {
@@ -418,8 +417,7 @@ impl Tracker {
             commission,
             commission_asset: self.prices.name(fill.commission_asset).to_owned(),
             value: Amount(totals.turnover),
-            placed: fill.placed,
-            last_stop: fill.last_stop,
+            wait: fill.wait,
             fee: Amount(totals.fees),
             slippage: Amount(totals.slippage),
         });

@@ -312,8 +312,7 @@ impl Day<'_> {
                 commission,
                 commission_asset,
                 expected,
-                placed: Stamp(0),
-                last_stop: Stamp(0),
+                wait: None,
             };
             Some((trade, fill))
         })?;
