@@ -10,8 +10,9 @@ use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;
 use gateway_faults::parse_latency;
+use protocol::Stamp;
 
-use crate::markets::Markets;
+use crate::markets::{Markets, time};
 
 #[derive(Debug, Clone, Args)]
 #[command(mut_args(adapt_flag_of_serve))]
@@ -48,6 +49,9 @@ pub struct Backtest {
     /// Asset in which profit is counted; default: the recording's quote asset
     #[arg(long, value_name = "ASSET", help_heading = "Result")]
     pub quote: Option<String>,
+    /// Also show the result before and from this UTC time, to see whether a strategy holds on later data
+    #[arg(long, value_name = "TIME", value_parser = time::parse, help_heading = "Result")]
+    pub test_from: Option<Stamp>,
     /// Keep the exchange's data in this new folder, for `outcry explain` and `outcry replay`
     #[arg(long, value_name = "DIR", value_parser = path_parser(), help_heading = "Result")]
     pub data: Option<PathBuf>,

@@ -1,12 +1,15 @@
 //! Follows the event log during a run, so that its figures are ready when it ends.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, Result};
 use bus::EventReader;
-use pnl::{EventTracker, History, Summary, Tracker};
+use pnl::{Layout, WholeAccount, WholeTracker};
 use protocol::futures::LiquidationBegan;
 use protocol::mirror::ClockAction;
-use protocol::{AccountId, Event, Stamp};
+use protocol::{AccountId, Event, InstrumentDefinition, MILLISECOND_NS, Stamp};
 
+use super::venue::Recorded;
 use crate::demo_account::ACCOUNT;
 use crate::serve::embedded::Handles;
 use crate::serve::performance::rejected_orders;
@@ -19,7 +22,7 @@ type Liquidations = Vec<(Stamp, LiquidationBegan)>;
 
 pub(super) struct Results {
     reader: EventReader,
-    tracker: EventTracker,
+    tracker: WholeTracker,
     /// What happens after the end of the recording depends on when the bot is stopped, and is left out.
     end: Stamp,
     has_jumped: bool,
@@ -29,16 +32,33 @@ pub(super) struct Results {
 }
 
 impl Results {
-    pub(super) fn new(exchange: &Handles, quote: &str) -> Result<Results> {
+    pub(super) fn new<'a>(
+        exchange: &'a Handles,
+        quote: &str,
+        split: Option<Stamp>,
+    ) -> Result<Results> {
         let clock = exchange.player.clock().context("the recording is not played")?;
         exchange.gateway.shared.console.rejections.lock().counted_until = clock.to;
-        let tracker = Tracker::new(quote, Some(History::new(clock.candle_ns)));
+        let wallet = |instrument: &'a InstrumentDefinition| {
+            let contract = Recorded::of(exchange).contract(instrument)?;
+            Some((instrument.quote.as_str(), contract.terms.margin_asset.as_str()))
+        };
+        let tracker = WholeTracker::new(&Layout {
+            account: ACCOUNT,
+            quote,
+            wallets: Vec::from_iter(BTreeSet::from_iter(
+                exchange.instruments.iter().filter_map(wallet),
+            )),
+            interval_ns: clock.candle_ns,
+            shift_ns: clock.shift_ms * MILLISECOND_NS.cast_signed(),
+            split,
+        });
         let account = exchange.gateway.views().views.accounts.by_name(ACCOUNT).map(|it| it.id);
         Ok(Results {
             account: account.context("the bot has no account")?,
             liquidations: Vec::new(),
             reader: EventReader::from_start(&exchange.readers)?,
-            tracker: EventTracker::new(ACCOUNT, tracker),
+            tracker,
             end: clock.to.unwrap_or(Stamp::NEVER),
             has_jumped: false,
             has_gaps: false,
@@ -73,11 +93,12 @@ impl Results {
         mut self,
         exchange: &Handles,
         warnings: &mut Vec<String>,
-    ) -> Result<(Summary, History, Liquidations)> {
+    ) -> Result<(WholeAccount, Liquidations)> {
         while self.poll()? {}
         let rejections = exchange.gateway.shared.console.rejections.lock();
         let account = self.account;
-        let summary = self.tracker.summary(rejected_orders(rejections.orders_of(account)))?;
+        let whole = self.tracker.finish(rejected_orders(rejections.orders_of(account)))?;
+        let summary = &whole.total.summary;
         let mut late = rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
         let all = [
             (
@@ -93,6 +114,10 @@ impl Results {
                 self.has_gaps,
                 "The recording has gaps, in which no order is accepted or filled. `outcry market info` lists them.",
             ),
+            (
+                whole.periods.split.is_some() && whole.periods.halves().is_none(),
+                "--test-from is outside the time that was played, so the result is not divided.",
+            ),
             (summary.fills == 0, "The bot had no fills."),
             (
                 summary.fills > pnl::ROWS_MAX as u64,
@@ -107,6 +132,6 @@ impl Results {
         }
         warnings.extend_from_slice(exchange.recording.caveats());
         warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
-        Ok((summary, self.tracker.tracker.take_history().unwrap_or_default(), self.liquidations))
+        Ok((whole, self.liquidations))
     }
 }

@@ -60,8 +60,10 @@ impl Run<'_> {
     ) -> Result<ControlFlow<Outcome, Plan>> {
         let Run { options, exchange, stop } = *self;
         let quote = venue::quote(options, Recorded::of(exchange))?;
-        let (mut results, settings) =
-            (Results::new(exchange, quote.as_str())?, venue::settings(options, exchange));
+        let (mut results, settings) = (
+            Results::new(exchange, quote.as_str(), options.test_from)?,
+            venue::settings(options, exchange),
+        );
         if plan.pace != Pace::Undecided {
             announce(&plan);
         }
@@ -138,7 +140,7 @@ impl Run<'_> {
         let Run { options, exchange, .. } = *self;
         let (plan, clock) = (watch.plan.clone(), clock::request(&exchange.player, "pause")?);
         let (mut warnings, too_slow) = watch.finish();
-        let (summary, history, liquidations) = results.finish(exchange, &mut warnings)?;
+        let (whole, liquidations) = results.finish(exchange, &mut warnings)?;
         let damage = clock.next.is_none().then(|| damage(&exchange.player)).transpose()?.flatten();
         let outcome = Outcome {
             command: command_line(&options.command),
@@ -156,14 +158,18 @@ impl Run<'_> {
             problems: problem.into_iter().chain(damage).chain(too_slow).collect(),
             warnings,
             settings,
-            summary,
-            history,
+            summary: whole.total.summary,
+            history: whole.total.history,
+            main: whole.main,
+            parts: whole.parts,
+            periods: whole.periods,
+            time_in_market: whole.time_in_market,
             liquidations,
-            revaluation: None,
+            revaluations: None,
             symbols: exchange.instruments.iter().map(|it| it.symbol.to_string()).collect(),
         };
         Ok(Outcome {
-            revaluation: revalue(
+            revaluations: revalue(
                 &exchange.recording,
                 &exchange.listings,
                 &exchange.instruments,

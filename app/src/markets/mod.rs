@@ -10,7 +10,7 @@ mod progress_bar;
 pub(crate) mod replay;
 mod schedule;
 pub(crate) mod synthetic;
-mod time;
+pub(crate) mod time;
 
 use std::io::Write;
 use std::path::PathBuf;

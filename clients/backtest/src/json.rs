@@ -2,6 +2,8 @@
 
 use std::io::{self, Write};
 
+use pnl::text::time;
+use pnl::{History, Period, Ratio, Summary};
 use protocol::{MILLISECOND_NS, Stamp};
 use serde_json::{Map, Value, json};
 
@@ -13,13 +15,75 @@ fn ms(time: Stamp) -> u64 {
 
 /// Writes the object of docs/reference/backtest.md.
 pub fn write_json(outcome: &Outcome, out: &mut dyn Write) -> io::Result<()> {
-    let Outcome { summary, history, .. } = outcome;
+    let (summary, history) = match &outcome.main {
+        Some(main) => (&main.summary, &main.history),
+        None => (&outcome.summary, &outcome.history),
+    };
     writeln!(out, "{{")?;
-    for part in [run(outcome), summary.to_json()] {
-        for (name, value) in part.as_object().into_iter().flatten() {
-            writeln!(out, "\"{name}\": {value},")?;
-        }
+    write_fields(&run(outcome), out)?;
+    write_fields(&figures(outcome, summary, history), out)?;
+    if outcome.main.is_some() {
+        writeln!(out, "\"total\": {{")?;
+        write_fields(&total(outcome), out)?;
+        write_lists(outcome, &outcome.summary, &outcome.history, out)?;
+        writeln!(out, "}},")?;
+    } else {
+        writeln!(out, "\"total\": {},", total(outcome))?;
     }
+    write_lists(outcome, summary, history, out)?;
+    writeln!(out, "}}")
+}
+
+fn write_fields(object: &Value, out: &mut dyn Write) -> io::Result<()> {
+    let mut fields = object.as_object().into_iter().flatten();
+    fields.try_for_each(|(name, value)| writeln!(out, "\"{name}\": {value},"))
+}
+
+fn figures(outcome: &Outcome, summary: &Summary, history: &History) -> Value {
+    let revaluation = outcome.revaluation(summary);
+    let mut json = summary.to_json();
+    json["revaluedProfit"] =
+        json!(revaluation.map(|revalued| revalued.profit(summary).to_string()));
+    json["revaluedFills"] = json!(revaluation.map(|revalued| revalued.fills));
+    json["sharpeRatio"] = ratio(history.sharpe_ratio());
+    json["profitFactor"] = ratio(history.profit_factor());
+    json
+}
+
+fn ratio(ratio: Option<Ratio>) -> Value {
+    json!(ratio.map(|ratio| ratio.to_string()))
+}
+
+/// The figures of the whole account, without its lists.
+pub(crate) fn total(outcome: &Outcome) -> Value {
+    let result = |period: &Period| json!({ "profit": period.profit.to_string(), "return": ratio(period.total_return) });
+    let months = outcome.periods.months().into_iter().map(|month| {
+        let mut json = result(&month);
+        json["month"] = time(month.until)[.."2024-03".len()].into();
+        json
+    });
+    let durations = outcome.history.trade_durations();
+    let mut json = figures(outcome, &outcome.summary, &outcome.history);
+    json["parts"] = outcome.parts.iter().map(Summary::to_json).collect();
+    json["months"] = months.collect();
+    json["timeInMarket"] = ratio(outcome.time_in_market);
+    json["medianTradeMs"] = json!(durations.map(|(median, _)| median.as_millis() as u64));
+    json["longestTradeMs"] = json!(durations.map(|(_, longest)| longest.as_millis() as u64));
+    for (name, (period, trades)) in
+        ["before", "after"].into_iter().zip(outcome.halves().into_iter().flatten())
+    {
+        json[name] = result(&period);
+        json[name]["trades"] = trades.into();
+    }
+    json
+}
+
+fn write_lists(
+    outcome: &Outcome,
+    summary: &Summary,
+    history: &History,
+    out: &mut dyn Write,
+) -> io::Result<()> {
     let equity = history.equity.iter().map(|it| {
         json!({
             "time": ms(it.time),
@@ -40,6 +104,7 @@ pub fn write_json(outcome: &Outcome, out: &mut dyn Write) -> io::Result<()> {
             "proceeds": it.proceeds.to_string(),
             "fees": it.fees.to_string(),
             "profit": it.profit().to_string(),
+            "durationMs": it.duration().map(|duration| duration.as_millis() as u64),
         })
     });
     write_list(out, "tradeList", trades, ",")?;
@@ -72,20 +137,20 @@ pub fn write_json(outcome: &Outcome, out: &mut dyn Write) -> io::Result<()> {
             "slippage": it.slippage.to_string(),
         })
     });
-    write_list(out, "fillList", fills, "\n}")
+    write_list(out, "fillList", fills, "")
 }
 
-fn run(outcome: &Outcome) -> Value {
+pub(crate) fn run(outcome: &Outcome) -> Value {
+    let of_part = outcome.main.iter().map(|main| {
+        let quote = &main.summary.quote;
+        format!("`profit` and the fields beside it cover only {quote}. `total` has spot and all futures wallets.")
+    });
     let settings = outcome.settings.iter().map(|(name, value)| ((*name).to_owned(), json!(value)));
     json!({
         "complete": outcome.problems.is_empty(),
         "status": outcome.problems.first().map_or("complete", |it| it.status()),
         "problems": Vec::from_iter(outcome.problems.iter().map(ToString::to_string)),
-        "warnings": Vec::from_iter(outcome.all_warnings()),
-        "revaluedProfit": outcome.revaluation.map(|it| it.profit(&outcome.summary).to_string()),
-        "revaluedFills": outcome.revaluation.map(|it| it.fills),
-        "sharpeRatio": outcome.history.sharpe_ratio().map(|it| it.to_string()),
-        "profitFactor": outcome.history.profit_factor().map(|it| it.to_string()),
+        "warnings": Vec::from_iter(outcome.all_warnings().chain(of_part)),
         "mode": outcome.mode.as_str(),
         "data": Vec::from_iter(outcome.kinds.iter().map(|it| it.as_str())),
         "recordedFrom": ms(outcome.recorded(outcome.summary.from)),

@@ -1,11 +1,12 @@
 //! The result of a backtest, and its text for a terminal.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use certify::text::one_line;
-use pnl::text::{Figures, rounded, signed, time};
-use pnl::{History, Ratio, SHARPE_DAYS_MIN, Summary};
+use certify::text::{count, one_line};
+use pnl::text::{Figures, percent, rounded, signed, time};
+use pnl::{History, Performance, Period, Periods, Ratio, SHARPE_DAYS_MIN, Summary};
 use protocol::futures::LiquidationBegan;
 use protocol::text::grouped;
 use protocol::{Amount, InstrumentId, MILLISECOND_NS, Stamp};
@@ -189,10 +190,16 @@ pub struct Outcome {
     pub warnings: Vec<String>,
     /// Names as in the JSON, and values.
     pub settings: Vec<(&'static str, String)>,
+    /// Of the whole account.
     pub summary: Summary,
     pub history: History,
-    /// `None` unless candles were played.
-    pub revaluation: Option<Revaluation>,
+    /// These are as in [`pnl::WholeAccount`].
+    pub main: Option<Performance>,
+    pub parts: Vec<Summary>,
+    pub periods: Periods,
+    pub time_in_market: Option<Ratio>,
+    /// For each symbol with fills. `None` unless candles were played.
+    pub revaluations: Option<BTreeMap<InstrumentId, Revaluation>>,
     pub liquidations: Vec<(Stamp, LiquidationBegan)>,
 }
 
@@ -241,7 +248,7 @@ impl Outcome {
         let [mut result, money, mut trading] = summary.figures();
         let number =
             |ratio: Option<Ratio>| ratio.map_or("–".to_owned(), |it| rounded(Amount(it.0), 2));
-        if let Some(it) = self.revaluation {
+        if let Some(it) = self.revaluation(summary) {
             let (revalued, all) = (grouped(it.fills), grouped(summary.fills));
             let remark =
                 format!("{}, {revalued} of {all} fills at the next recorded price", summary.quote);
@@ -253,11 +260,48 @@ impl Outcome {
             .then(|| format!("needs {SHARPE_DAYS_MIN} days with changing values"));
         result.push(("Sharpe ratio", number(sharpe_ratio), lacks.unwrap_or_default()));
         trading.insert(2, ("Profit factor", number(history.profit_factor()), String::new()));
+        trading.insert(3, ("Time in the market", percent(self.time_in_market), String::new()));
+        if let Some((median, longest)) = history.trade_durations() {
+            trading.insert(
+                4,
+                (
+                    "Trade duration",
+                    span_text(median),
+                    format!("median; at most {}", span_text(longest)),
+                ),
+            );
+        }
+        let split = self.periods.split.map(time).unwrap_or_default();
+        let labels = [("Profit before", "until"), ("Profit after", "from")];
+        for ((label, word), (period, trades)) in
+            labels.into_iter().zip(self.halves().into_iter().flatten())
+        {
+            let change = signed(percent(period.total_return));
+            let remark =
+                format!("{}, {change}, {}, {word} {split}", summary.quote, count(trades, "trade"));
+            result.push((label, signed(summary.money(period.profit)), remark));
+        }
         [result, money, trading]
     }
 
+    /// The periods before and after `--test-from`, each with its number of trades.
+    pub(crate) fn halves(&self) -> Option<[(Period, usize); 2]> {
+        let [before, after] = self.periods.halves()?;
+        let trips = &self.history.round_trips;
+        let earlier = trips.iter().filter(|trip| self.recorded(trip.time) <= before.until).count();
+        Some([(before, earlier), (after, trips.len() - earlier)])
+    }
+
+    /// That of the fills which a summary covers.
+    pub(crate) fn revaluation(&self, summary: &Summary) -> Option<Revaluation> {
+        let is_covered =
+            |id: &InstrumentId| summary.symbols.iter().any(|symbol| symbol.instrument == *id);
+        let covered = self.revaluations.as_ref()?.iter().filter(|(id, _)| is_covered(id));
+        Some(covered.fold(Revaluation::default(), |sum, (_, more)| sum.plus(*more)))
+    }
+
     fn revaluation_warning(&self) -> Option<String> {
-        self.revaluation?.warning(&self.summary)
+        self.revaluation(&self.summary)?.warning(&self.summary)
     }
 
     pub(crate) fn all_warnings(&self) -> impl Iterator<Item = String> {
@@ -297,12 +341,30 @@ impl fmt::Display for Outcome {
         writeln!(f, "Mode: {}, because {}", self.mode.as_str(), line(&self.mode_reason))?;
         writeln!(f, "Symbols: {}", line(&self.title()))?;
         self.summary.write(self.figures(), f)?;
+        if self.main.is_some() {
+            writeln!(f)?;
+            for part in &self.parts {
+                let [profit, end] = [part.profit, part.end_value].map(|amount| part.money(amount));
+                let fills = count(part.fills as usize, "fill");
+                let text = format!(
+                    "{}: profit {}, end value {end} {}, {fills}",
+                    part_name(part),
+                    signed(profit),
+                    part.quote
+                );
+                writeln!(f, "  {}", line(&text))?;
+            }
+        }
         if !(self.warnings.is_empty() && self.problems.is_empty()) {
             writeln!(f)?;
         }
         self.warnings.iter().try_for_each(|it| writeln!(f, "Warning: {}", line(it)))?;
         self.problems.iter().try_for_each(|it| writeln!(f, "Incomplete: {}", line(&it.to_string())))
     }
+}
+
+pub(crate) fn part_name(part: &Summary) -> &'static str {
+    if part.futures.is_some() { "Futures" } else { "Spot" }
 }
 
 /// A duration in its largest unit of which it has at least two, rounded down: `90 s`, `3 min`, `30 days`.

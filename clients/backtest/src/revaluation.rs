@@ -40,6 +40,10 @@ impl Revaluation {
         self.change += change;
     }
 
+    pub(crate) fn plus(self, other: Revaluation) -> Revaluation {
+        Revaluation { fills: self.fills + other.fills, change: self.change + other.change }
+    }
+
     pub(crate) fn profit(&self, summary: &Summary) -> Amount {
         summary.profit + self.change
     }

@@ -6,7 +6,7 @@ use crate::{Outcome, Revaluation};
 use cli_support::progress::Progress;
 use feed::update::{Change, Listing};
 use pnl::FillRow;
-use protocol::{InstrumentDefinition, MILLISECOND_NS, Stamp};
+use protocol::{InstrumentDefinition, InstrumentId, MILLISECOND_NS, Stamp};
 use recordings::{Recording, step_time};
 
 /// Returns `None` unless candles were played. Damage ends the reading where it has ended the run.
@@ -15,7 +15,7 @@ pub fn revalue(
     listings: &[Listing],
     instruments: &[InstrumentDefinition],
     outcome: &Outcome,
-) -> Option<Revaluation> {
+) -> Option<BTreeMap<InstrumentId, Revaluation>> {
     if listings.iter().all(|listing| listing.candle_ns == 0) {
         return None;
     }
@@ -31,13 +31,13 @@ pub fn revalue(
     for (update, count) in updates.take_while(|it| played(it.time) <= last).zip(1..) {
         progress.count(count, "steps");
         let Some(Change::Candle(candle)) = update.changes.last() else { continue };
-        let all: &mut Revaluation = all.get_or_insert_default();
+        let all: &mut BTreeMap<_, Revaluation> = all.get_or_insert_default();
         let Some(fills) = fills.get_mut(instruments[update.listing].symbol.as_str()) else {
             continue;
         };
         let generated = played(step_time(update.time, candle.until, 1))..=played(candle.until);
         while let Some(fill) = fills.pop_front_if(|it| it.time <= *generated.end()) {
-            all.add(fill, &generated, candle);
+            all.entry(fill.instrument).or_default().add(fill, &generated, candle);
         }
     }
     all

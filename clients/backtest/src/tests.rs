@@ -59,7 +59,11 @@ fn outcome(minutes: u64) -> Outcome {
         history: tracker.take_history().unwrap(),
         liquidations: Vec::new(),
         symbols: vec![MARKUP.to_owned()],
-        revaluation: None,
+        revaluations: None,
+        main: None,
+        parts: Vec::new(),
+        periods: pnl::Periods::default(),
+        time_in_market: None,
     }
 }
 

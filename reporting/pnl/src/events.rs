@@ -296,7 +296,7 @@ impl EventTracker {
         self.changed_books.insert(change.instrument);
     }
 
-    fn end_command(&mut self) {
+    pub(crate) fn end_command(&mut self) {
         self.tracker.revalue();
         while let Some(instrument) = self.changed_books.pop_first() {
             let book = self.quoted.get(&instrument);

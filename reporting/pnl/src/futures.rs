@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
-use protocol::{Amount, AssetId, InstrumentId, Price};
+use protocol::{Amount, AssetId, InstrumentId, Price, Stamp};
 
 use crate::history::RoundTrip;
-use crate::math::mul_div;
+use crate::math::{mean_time, mul_div};
 use crate::prices::Prices;
 use crate::totals::Totals;
 
@@ -31,6 +31,8 @@ pub(crate) struct TrackedPosition {
     carried: i128,
     /// The commissions of opening it, which count against the trade that closes it.
     opening_fees: i128,
+    /// The mean time of the trades that have opened it.
+    opened: Stamp,
     pub(crate) totals: Totals,
     pub(crate) funding: Amount,
 }
@@ -67,7 +69,13 @@ impl TrackedPosition {
     }
 
     /// Books a trade that leads to the position `after`. Returns the part that was closed.
-    fn trade(&mut self, after: Position, realized: i128, commission: i128) -> RoundTrip {
+    fn trade(
+        &mut self,
+        after: Position,
+        realized: i128,
+        commission: i128,
+        now: Stamp,
+    ) -> RoundTrip {
         let Position { quantity: Amount(quantity), cost: Amount(cost), .. } = self.position;
         let change = after.quantity.0 - quantity;
         let reduces = change.signum() == -quantity.signum();
@@ -79,10 +87,16 @@ impl TrackedPosition {
         self.opening_fees += commission - closing_fees - opening_fees;
         self.totals.realized += realized - carried;
         self.totals.fees += commission;
+        let opened = Some(self.opened).filter(|opened| opened.0 > 0);
+        if change.abs() > closed {
+            self.opened =
+                mean_time((self.opened, quantity.abs() - closed), (now, change.abs() - closed));
+        }
         let (opened_at, closed_at) = (cost + carried, cost + realized);
         let (cost, proceeds) =
             if quantity > 0 { (opened_at, closed_at) } else { (-closed_at, -opened_at) };
         RoundTrip {
+            opened,
             quantity: Amount(closed),
             cost: Amount(cost),
             proceeds: Amount(proceeds),
@@ -117,7 +131,7 @@ impl Wallet {
         Wallet { summary: FuturesSummary::default(), ..self }
     }
 
-    pub(crate) fn change(&mut self, change: &PositionChanged, mark: Option<Price>) {
+    pub(crate) fn change(&mut self, change: &PositionChanged, mark: Option<Price>, now: Stamp) {
         let PositionChanged { instrument, position_side, position, realised, payment, .. } =
             *change;
         let tracked = self.positions.entry((instrument, position_side)).or_default();
@@ -125,7 +139,7 @@ impl Wallet {
         self.has_changed = true;
         match change.cause {
             PositionCause::Fill | PositionCause::Takeover | PositionCause::Delisting => {
-                let closed = tracked.trade(position, realised.0, -payment.0);
+                let closed = tracked.trade(position, realised.0, -payment.0, now);
                 self.fill = Some(FillEffect { position_side, closed });
             }
             PositionCause::Funding => {
@@ -139,6 +153,7 @@ impl Wallet {
             PositionCause::Operator => {
                 tracked.totals.realized += tracked.unrealized(mark);
                 tracked.position = position;
+                tracked.opened = now;
                 (tracked.carried, tracked.opening_fees) = (tracked.open_profit(mark), 0);
             }
         }

@@ -1,6 +1,7 @@
 //! The course of a run, for charts and tables. Its size is limited, however long the run is.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use protocol::{Amount, InstrumentId, OrderId, Price, Quantity, SECOND_NS, Side, Stamp};
 
@@ -67,6 +68,8 @@ pub struct FillRow {
 pub struct RoundTrip {
     /// The time of its last fill.
     pub time: Stamp,
+    /// The mean time at which its position was opened. `None` for a sale of deposits.
+    pub opened: Option<Stamp>,
     pub instrument: InstrumentId,
     pub order: OrderId,
     pub quantity: Amount,
@@ -79,6 +82,10 @@ pub struct RoundTrip {
 impl RoundTrip {
     pub fn profit(&self) -> Amount {
         self.proceeds - self.cost - self.fees
+    }
+
+    pub fn duration(&self) -> Option<Duration> {
+        Some(Duration::from_nanos(self.time.0.saturating_sub(self.opened?.0)))
     }
 }
 
@@ -122,6 +129,31 @@ impl History {
 
     pub(crate) fn add_round_trip(&mut self, trip: RoundTrip) {
         self.round_trips.extend((self.round_trips.len() < ROWS_MAX).then_some(trip));
+    }
+
+    /// Adds the candles, fills and round trips of a finished part of the account, with its amounts converted.
+    pub(crate) fn absorb(&mut self, part: &History, convert: impl Fn(Amount) -> Amount) {
+        for (id, candles) in &part.fine.as_deref().unwrap_or(part).candles {
+            let own = self.candles.entry(*id).or_default();
+            candles.iter().for_each(|candle| push_candle(own, *candle, self.interval_ns));
+        }
+        for fill in &part.fills {
+            let [value, fee, slippage] = [fill.value, fill.fee, fill.slippage].map(&convert);
+            self.fills.push(FillRow { value, fee, slippage, ..fill.clone() });
+        }
+        for trip in &part.round_trips {
+            let [cost, proceeds, fees] = [trip.cost, trip.proceeds, trip.fees].map(&convert);
+            self.round_trips.push(RoundTrip { cost, proceeds, fees, ..*trip });
+        }
+        self.fills.sort_by_key(|fill| fill.time);
+        self.round_trips.sort_by_key(|trip| trip.time);
+    }
+
+    /// The median and the longest duration of the round trips.
+    pub fn trade_durations(&self) -> Option<(Duration, Duration)> {
+        let mut durations = Vec::from_iter(self.round_trips.iter().filter_map(RoundTrip::duration));
+        durations.sort_unstable();
+        Some((*durations.get(durations.len() / 2)?, *durations.last()?))
     }
 
     /// Returns the history of a run that has ended at `time`.

@@ -1,8 +1,11 @@
 //! An account's holding of one asset, with its cost.
 
-use protocol::InstrumentId;
+use protocol::{InstrumentId, Stamp};
 
-use crate::math::mul_div;
+use crate::math::{mean_time, mul_div};
+
+/// Fees and rounding may leave one part in this many of a sale unsold.
+pub const LEFTOVER_PARTS: i128 = 50;
 
 /// A quantity at its average cost. Cost and fees are in the quote asset of the report.
 #[derive(Debug, Clone, Copy, Default)]
@@ -34,6 +37,10 @@ impl Lot {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Holding {
     pub(crate) bought: Lot,
+    /// The mean time of the purchases in `bought`.
+    pub(crate) bought_at: Stamp,
+    /// `bought` is more than what a sale has left over.
+    pub(crate) is_open: bool,
     /// It costs what it was worth when it arrived.
     pub(crate) deposited: Lot,
     /// The balance that the account would have without any trade.
@@ -51,6 +58,19 @@ impl Holding {
 
     pub(crate) fn cost(&self) -> i128 {
         self.bought.cost + self.deposited.cost
+    }
+
+    pub(crate) fn buy(&mut self, lot: Lot, time: Stamp) {
+        let held = if self.is_open { self.bought.quantity } else { 0 };
+        self.bought_at = mean_time((self.bought_at, held), (time, lot.quantity));
+        self.is_open = true;
+        self.bought.add(lot);
+    }
+
+    pub(crate) fn sell(&mut self, quantity: i128) -> Lot {
+        let sold = self.spend(quantity);
+        self.is_open &= self.bought.quantity > quantity / LEFTOVER_PARTS;
+        sold
     }
 
     /// Removes a quantity that was sold or paid, from the purchases first.

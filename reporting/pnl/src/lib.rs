@@ -7,13 +7,17 @@
 //! history database rows ──┘
 //! ```
 //!
+//! A backtest has a [`WholeTracker`], with one `EventTracker` for spot and one for each futures wallet.
+//!
 //! It does no I/O and reads no clock.
 
 mod events;
 mod futures;
+mod growth;
 mod history;
 mod ledger;
 mod math;
+mod periods;
 mod prices;
 mod source_changes;
 mod summary;
@@ -23,15 +27,19 @@ pub mod text;
 mod totals;
 mod tracker;
 mod waiting;
+mod whole;
 
 pub use events::EventTracker;
 pub use futures::FuturesSummary;
 pub use history::{Candle, EquityPoint, FillRow, History, ROWS_MAX, RoundTrip, SHARPE_DAYS_MIN};
+pub use ledger::LEFTOVER_PARTS;
 pub use math::{Ratio, mul_div};
+pub use periods::{Period, Periods};
 pub use prices::default_quote;
 pub use summary::{RejectedOrders, Summary, SymbolSummary, TooLarge};
 pub use tracker::{Fill, Tracker};
 pub use waiting::Wait;
+pub use whole::{Layout, Performance, WholeAccount, WholeTracker};
 
 /// The account that owns the orders of all mirrors.
 pub const MIRROR_ACCOUNT: &str = "outcry-mirror";

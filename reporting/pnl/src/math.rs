@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use protocol::{Amount, SCALE};
+use protocol::{Amount, SCALE, Stamp};
 
 /// Results saturate here, so that sums of many of them cannot overflow. It is 10^22 whole units.
 pub(crate) const LIMIT: i128 = 10i128.pow(30);
@@ -36,6 +36,12 @@ pub fn mul_div(a: i128, b: i128, divisor: i128) -> i128 {
     }
     let size = wide_mul_div(a.unsigned_abs(), b.unsigned_abs(), divisor.unsigned_abs());
     size.min(LIMIT.unsigned_abs()).cast_signed() * a.signum() * b.signum()
+}
+
+/// The mean of an earlier and a later time, each with its weight.
+pub(crate) fn mean_time((earlier, held): (Stamp, i128), (later, added): (Stamp, i128)) -> Stamp {
+    let span = later.0.saturating_sub(earlier.0);
+    Stamp(later.0 - mul_div(span.into(), held.max(0), held.max(0) + added.max(1)) as u64)
 }
 
 /// Long multiplication, one bit of `b` at a time, which keeps the remainder below the divisor.

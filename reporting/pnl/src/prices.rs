@@ -62,6 +62,14 @@ impl Prices {
         self.assets.get(&asset).map_or("", |it| &it.name)
     }
 
+    /// The asset of this name, if it has a value.
+    pub(crate) fn valued(&self, name: &str) -> Option<AssetId> {
+        self.assets
+            .iter()
+            .find(|(_, asset)| asset.name == name && asset.route.is_some())
+            .map(|(id, _)| *id)
+    }
+
     fn route(&self, asset: AssetId) -> Option<Route> {
         self.assets.get(&asset)?.route
     }

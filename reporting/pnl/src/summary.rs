@@ -92,6 +92,16 @@ pub struct SymbolSummary {
 }
 
 impl Tracker {
+    pub(crate) fn totals(&self) -> Totals {
+        let positions = self.wallet.iter().flat_map(|wallet| wallet.positions.values());
+        let mut all = Totals::default();
+        self.symbols
+            .values()
+            .chain(positions.map(|tracked| &tracked.totals))
+            .for_each(|totals| all.add(totals));
+        all
+    }
+
     /// Returns the figures at this moment. A sell order that is still open counts with its fills so far.
     pub fn summary(
         &self,
@@ -101,10 +111,8 @@ impl Tracker {
         if self.is_too_large {
             return Err(TooLarge);
         }
-        let mut all = Totals::default();
+        let all = self.totals();
         let positions = self.wallet.iter().flat_map(|it| &it.positions);
-        let of_positions = positions.clone().map(|it| &it.1.totals);
-        self.symbols.values().chain(of_positions).for_each(|it| all.add(it));
         rejections.sort_by_key(|it| Reverse(it.count));
         let (value, paid_in, holdings) =
             (self.value(), self.start_value + self.transfers, self.holdings.iter());

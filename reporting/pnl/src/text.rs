@@ -152,7 +152,7 @@ impl Summary {
         let mut lines = Vec::new();
         for group in groups {
             lines.push(String::new());
-            let line = |(label, number, remark)| format!("{label:<17} {number:>width$} {remark}");
+            let line = |(label, number, remark)| format!("{label:<18} {number:>width$} {remark}");
             lines.extend(group.into_iter().map(line));
         }
         for line in lines.into_iter().chain(self.detail_lines()).chain(self.caveats()) {

@@ -14,6 +14,18 @@ pub(crate) struct Totals {
 }
 
 impl Totals {
+    pub(crate) fn converted(self, convert: impl Fn(i128) -> i128) -> Totals {
+        Totals {
+            fills: self.fills,
+            realized: convert(self.realized),
+            fees: convert(self.fees),
+            turnover: convert(self.turnover),
+            maker_turnover: convert(self.maker_turnover),
+            slippage: convert(self.slippage),
+            measured_turnover: convert(self.measured_turnover),
+        }
+    }
+
     pub(crate) fn add(&mut self, other: &Totals) {
         self.fills += other.fills;
         self.realized += other.realized;

@@ -6,15 +6,13 @@ use protocol::futures::{PositionCause, PositionChanged, PositionSide};
 use protocol::{Amount, AssetId, InstrumentId, OrderId, Price, Quantity, Side, Stamp, notional};
 
 use crate::futures::Wallet;
+use crate::growth::Growth;
 use crate::history::{EquityPoint, FillRow, History, RoundTrip};
 use crate::ledger::{Holding, Lot};
-use crate::math::{LIMIT, Ratio, mul_div};
+use crate::math::{LIMIT, mul_div};
 use crate::prices::{Pair, Prices};
 use crate::totals::Totals;
 use crate::waiting::Wait;
-
-/// The growth of an account that has neither gained nor lost.
-const NO_GROWTH: i128 = 10i128.pow(18);
 
 /// One fill of the account.
 #[derive(Debug, Clone, Copy)]
@@ -47,35 +45,6 @@ impl Fill {
     }
 }
 
-/// The time-weighted growth of the account's value, which transfers do not change.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Growth {
-    /// The growth and the value just after the last transfer.
-    at_transfer: (i128, i128),
-    now: i128,
-    peak: i128,
-    pub(crate) drawdown_max: Ratio,
-    /// The account has had a value, so that ratios exist.
-    pub(crate) is_defined: bool,
-}
-
-impl Growth {
-    pub(crate) fn total_return(&self) -> Ratio {
-        Ratio::of(self.now - NO_GROWTH, NO_GROWTH).unwrap_or_default()
-    }
-
-    /// Returns the current drawdown.
-    fn mark(&mut self, value: i128) -> Ratio {
-        if let (growth, base @ 1..) = self.at_transfer {
-            (self.now, self.is_defined) = (mul_div(growth, value.max(0), base), true);
-        }
-        self.peak = self.peak.max(self.now);
-        let drawdown = Ratio::of(self.peak - self.now, self.peak).unwrap_or_default();
-        self.drawdown_max = self.drawdown_max.max(drawdown);
-        drawdown
-    }
-}
-
 /// The profit and loss of one account. If the quote asset is a futures wallet, it covers that wallet and its
 /// contracts. Otherwise it covers spot, and ignores all contracts and wallets.
 ///
@@ -97,7 +66,7 @@ pub struct Tracker {
     pub(crate) growth: Growth,
     pub(crate) from: Option<Stamp>,
     pub(crate) now: Stamp,
-    has_started: bool,
+    pub(crate) has_started: bool,
     /// A value has reached the limit of the arithmetic, so nothing more is computed.
     pub(crate) is_too_large: bool,
     history: Option<History>,
@@ -120,13 +89,7 @@ impl Tracker {
             start_value: 0,
             transfers: 0,
             realized_by_withdrawals: 0,
-            growth: Growth {
-                at_transfer: (NO_GROWTH, 0),
-                now: NO_GROWTH,
-                peak: NO_GROWTH,
-                drawdown_max: Ratio(0),
-                is_defined: false,
-            },
+            growth: Growth::NONE,
             from: None,
             now: Stamp(0),
             has_started: false,
@@ -209,6 +172,14 @@ impl Tracker {
         positions.any(|tracked| !tracked.position.is_flat())
     }
 
+    /// Whether it has a position, or has bought something that it has not sold again.
+    pub(crate) fn is_in_market(&self) -> bool {
+        let is_bought = |(asset, holding): (&AssetId, &Holding)| {
+            holding.is_open && !self.prices.is_quote(*asset)
+        };
+        self.has_positions() || self.holdings.iter().any(is_bought)
+    }
+
     /// The price of the last trade. A contract without trades has its mark price.
     pub fn last_price(&self, id: InstrumentId) -> Option<Price> {
         let traded = self.wallet.as_ref().and_then(|it| it.last_trades.get(&id));
@@ -274,7 +245,7 @@ impl Tracker {
         }
         self.from.get_or_insert(self.now);
         let (before, mark) = (self.value(), self.prices.last(change.instrument));
-        self.wallet.iter_mut().for_each(|it| it.change(change, mark));
+        self.wallet.iter_mut().for_each(|it| it.change(change, mark, self.now));
         if change.cause == PositionCause::Operator {
             self.growth.mark(before);
             self.pay_in(self.value() - before);
@@ -360,6 +331,7 @@ impl Tracker {
         if let Some(closed) = effect.map(|it| it.closed).filter(|it| !it.quantity.is_zero()) {
             let trip = self.selling.entry(fill.order).or_default();
             (trip.time, trip.instrument, trip.order) = (fill.time, fill.instrument, fill.order);
+            trip.opened = trip.opened.or(closed.opened);
             trip.quantity += closed.quantity;
             trip.cost += closed.cost;
             trip.proceeds += closed.proceeds;
@@ -376,7 +348,9 @@ impl Tracker {
         value: i128,
         is_sale: bool,
     ) -> Totals {
-        let sold = self.holdings.entry(given.0).or_default().spend(given.1);
+        let spent = self.holdings.entry(given.0).or_default();
+        let opened = spent.is_open.then_some(spent.bought_at);
+        let sold = spent.sell(given.1);
         let (commission, mut realized) = (fill.commission.0, value - sold.cost);
         let mut lot = Lot { quantity: received.1, cost: value, fees: 0 };
         let fees;
@@ -391,6 +365,7 @@ impl Tracker {
         if is_sale {
             let trip = self.selling.entry(fill.order).or_default();
             (trip.time, trip.instrument, trip.order) = (fill.time, fill.instrument, fill.order);
+            trip.opened = trip.opened.or(opened);
             trip.quantity.0 += given.1;
             trip.cost.0 += sold.cost;
             trip.proceeds.0 += value;
@@ -398,7 +373,7 @@ impl Tracker {
         } else {
             lot.fees = fees;
         }
-        self.holdings.entry(received.0).or_default().bought.add(lot);
+        self.holdings.entry(received.0).or_default().buy(lot, fill.time);
         Totals { realized, fees, ..fill.totals(value) }
     }
 
@@ -448,7 +423,7 @@ impl Tracker {
     }
 
     fn restart_growth(&mut self) {
-        self.growth.at_transfer = (self.growth.now, self.value());
+        self.growth.restart(self.value());
     }
 
     fn mark(&mut self) {

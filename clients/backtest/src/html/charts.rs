@@ -150,9 +150,12 @@ fn market(view: &View<'_>, id: InstrumentId, candles: &[Candle]) -> String {
         let shape = format!("<path class=\"{class}\" d=\"{shape}\"><title>{title}</title></path>");
         plot.marker(middle(it.time), it.price, &shape)
     });
+    let traded = outcome.summary.symbols.iter().find(|symbol| symbol.instrument == id);
+    let is_contract =
+        traded.map_or(outcome.summary.futures.is_some(), |symbol| symbol.position_side.is_some());
     let legend = format!(
         "<span class=\"key buy\">Buy</span><span class=\"key sell\">Sell</span><span>{} of {}</span>",
-        if outcome.summary.futures.is_some() { "Mark price, candles" } else { "Candles" },
+        if is_contract { "Mark price, candles" } else { "Candles" },
         span_text(Duration::from_nanos(interval_ns))
     );
     let chart =

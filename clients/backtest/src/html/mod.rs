@@ -1,6 +1,7 @@
 //! The report as one page without scripts. Its size is limited, however long the run was.
 
 mod charts;
+pub(crate) mod heat;
 mod plot;
 mod tables;
 mod zoom;
@@ -19,6 +20,8 @@ pub fn html(outcome: &Outcome) -> String {
         head(outcome),
         zoom::charts(outcome),
         format!("<h2>Figures</h2>\n{}", figures(outcome)),
+        tables::parts(outcome),
+        heat::months(outcome),
         tables::symbols(outcome),
         tables::liquidations(outcome),
         tables::trades(outcome),

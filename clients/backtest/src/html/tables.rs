@@ -2,12 +2,12 @@
 
 use html_page::escaped;
 use pnl::text::{exact, rounded, signed, time};
-use pnl::{FillRow, RejectedOrders, RoundTrip, SymbolSummary, mul_div};
+use pnl::{FillRow, RejectedOrders, RoundTrip, Summary, SymbolSummary, mul_div};
 use protocol::futures::{MarginType, PositionSide};
 use protocol::text::grouped;
 use protocol::{Amount, SCALE};
 
-use crate::outcome::Outcome;
+use crate::outcome::{Outcome, part_name, span_text};
 
 /// The number of rows that are shown at each end of a long table.
 const END_ROWS: usize = 250;
@@ -44,6 +44,27 @@ fn table<T>(
         head.collect::<String>(),
         first.iter().map(row).chain(gap).chain(last.iter().map(row)).collect::<String>()
     )
+}
+
+/// Spot and the futures wallets, if the account has used several.
+pub(super) fn parts(outcome: &Outcome) -> String {
+    if outcome.main.is_none() {
+        return String::new();
+    }
+    let columns =
+        ["Part", "Asset", ">Profit", ">Start value", ">Transfers", ">End value", ">Fees", ">Fills"];
+    table("Parts of the account", &columns, &outcome.parts, |part: &Summary| {
+        vec![
+            part_name(part).to_owned(),
+            part.quote.clone(),
+            signed(part.money(part.profit)),
+            part.money(part.start_value),
+            signed(part.money(part.transfers)),
+            part.money(part.end_value),
+            part.money(part.fees),
+            grouped(part.fills),
+        ]
+    })
 }
 
 pub(super) fn symbols(outcome: &Outcome) -> String {
@@ -105,7 +126,7 @@ pub(super) fn trades(outcome: &Outcome) -> String {
         Some(_) => [">Bought at", ">Sold at"],
         None => [">Entry price", ">Exit price"],
     };
-    let columns = ["Closed", "Symbol", ">Profit", ">Quantity", bought, sold, ">Fees"];
+    let columns = ["Closed", "Symbol", ">Profit", ">Quantity", bought, sold, ">Fees", ">Duration"];
     table("Trades", &columns, &outcome.history.round_trips, |it: &RoundTrip| {
         let each = |all: Amount| summary.price(Amount(mul_div(all.0, SCALE.into(), it.quantity.0)));
         vec![
@@ -116,6 +137,7 @@ pub(super) fn trades(outcome: &Outcome) -> String {
             each(it.cost),
             each(it.proceeds),
             summary.money(it.fees),
+            it.duration().map_or("–".to_owned(), span_text),
         ]
     })
 }

@@ -1,0 +1,47 @@
+//! The time-weighted growth of an account's value, which transfers do not change.
+
+use crate::math::{Ratio, mul_div};
+
+/// The growth of an account that has neither gained nor lost.
+const NO_GROWTH: i128 = 10i128.pow(18);
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Growth {
+    /// The growth and the value just after the last transfer.
+    at_transfer: (i128, i128),
+    now: i128,
+    peak: i128,
+    pub(crate) drawdown_max: Ratio,
+    /// The account has had a value, so that ratios exist.
+    pub(crate) is_defined: bool,
+}
+
+impl Growth {
+    pub(crate) const NONE: Growth = Growth {
+        at_transfer: (NO_GROWTH, 0),
+        now: NO_GROWTH,
+        peak: NO_GROWTH,
+        drawdown_max: Ratio(0),
+        is_defined: false,
+    };
+
+    /// Continues from the value after a transfer.
+    pub(crate) fn restart(&mut self, value: i128) {
+        self.at_transfer = (self.now, value);
+    }
+
+    pub(crate) fn total_return(&self) -> Ratio {
+        Ratio::of(self.now - NO_GROWTH, NO_GROWTH).unwrap_or_default()
+    }
+
+    /// Returns the current drawdown.
+    pub(crate) fn mark(&mut self, value: i128) -> Ratio {
+        if let (growth, base @ 1..) = self.at_transfer {
+            (self.now, self.is_defined) = (mul_div(growth, value.max(0), base), true);
+        }
+        self.peak = self.peak.max(self.now);
+        let drawdown = Ratio::of(self.peak - self.now, self.peak).unwrap_or_default();
+        self.drawdown_max = self.drawdown_max.max(drawdown);
+        drawdown
+    }
+}

@@ -1,0 +1,317 @@
+//! The whole account: spot and all futures wallets, in one currency.
+
+use protocol::synthetic::{SourceTrade, SourceTraded, TRADES_PER_EVENT};
+use protocol::{Amount, AssetId, Event, Stamp};
+
+use crate::events::EventTracker;
+use crate::growth::Growth;
+use crate::history::{EquityPoint, History};
+use crate::math::Ratio;
+use crate::periods::{Periods, Standing};
+use crate::prices::Prices;
+use crate::summary::{RejectedOrders, Summary, SymbolSummary, TooLarge};
+use crate::totals::Totals;
+use crate::tracker::Tracker;
+
+/// What an account consists of, and how its run is measured.
+#[derive(Debug, Clone)]
+pub struct Layout<'a> {
+    pub account: &'a str,
+    /// The asset or the wallet of the main part.
+    pub quote: &'a str,
+    /// Each futures wallet with its margin asset, as in `USDT.F` and `USDT`.
+    pub wallets: Vec<(&'a str, &'a str)>,
+    pub interval_ns: u64,
+    /// The exchange's time minus the recorded time.
+    pub shift_ns: i64,
+    /// As in [`Periods`].
+    pub split: Option<Stamp>,
+}
+
+/// The figures of an account, or of a part of it.
+#[derive(Debug, Clone)]
+pub struct Performance {
+    pub summary: Summary,
+    pub history: History,
+}
+
+#[derive(Debug, Clone)]
+pub struct WholeAccount {
+    pub total: Performance,
+    /// The part that [`Layout::quote`] names, unless it is the only one in use and so equals the total.
+    pub main: Option<Performance>,
+    /// The parts in use, each in its own asset.
+    pub parts: Vec<Summary>,
+    pub periods: Periods,
+    pub time_in_market: Option<Ratio>,
+}
+
+struct Part {
+    events: EventTracker,
+    /// The spot asset in which it counts.
+    asset: String,
+    /// What has been paid into it as of the last measurement, in that asset.
+    paid_in: i128,
+}
+
+/// Converts the amounts of a part to the currency of the total.
+#[derive(Clone, Copy)]
+struct Conversion<'a>(Option<(&'a Prices, AssetId)>);
+
+/// Follows all parts. The total is measured when all events of a time have been applied, so that both legs of a hedge
+/// have moved.
+pub struct WholeTracker {
+    /// Spot comes first.
+    parts: Vec<Part>,
+    main: usize,
+    shift_ns: i64,
+    now: Stamp,
+    from: Option<Stamp>,
+    has_started: bool,
+    start_value: i128,
+    transfers: i128,
+    value: i128,
+    growth: Growth,
+    history: History,
+    periods: Periods,
+    in_market_ns: u64,
+}
+
+impl Conversion<'_> {
+    fn of(self, amount: i128) -> i128 {
+        self.0.map_or(amount, |(prices, asset)| prices.value(asset, amount))
+    }
+
+    fn amount(self, amount: Amount) -> Amount {
+        Amount(self.of(amount.0))
+    }
+}
+
+impl WholeTracker {
+    pub fn new(layout: &Layout<'_>) -> WholeTracker {
+        let main = layout.wallets.iter().position(|(wallet, _)| *wallet == layout.quote);
+        let currency = main.map_or(layout.quote, |index| layout.wallets[index].1);
+        let part = |&(quote, asset): &(&str, &str)| Part {
+            events: EventTracker::new(
+                layout.account,
+                Tracker::new(quote, Some(History::new(layout.interval_ns))),
+            ),
+            asset: asset.to_owned(),
+            paid_in: 0,
+        };
+        WholeTracker {
+            parts: [(currency, currency)].iter().chain(&layout.wallets).map(part).collect(),
+            main: main.map_or(0, |index| index + 1),
+            shift_ns: layout.shift_ns,
+            now: Stamp(0),
+            from: None,
+            has_started: false,
+            start_value: 0,
+            transfers: 0,
+            value: 0,
+            growth: Growth::NONE,
+            history: History::new(layout.interval_ns),
+            periods: Periods::new(layout.split),
+            in_market_ns: 0,
+        }
+    }
+
+    /// Applies an event of a command with this stamp.
+    pub fn apply(&mut self, event: &Event, stamp: Stamp) {
+        match event {
+            Event::CommandBegan(_) if stamp > self.now || !self.has_started => {
+                self.parts.iter_mut().for_each(|part| part.events.end_command());
+                self.measure_and_advance(stamp);
+            }
+            // These trades may be later than their command.
+            Event::SourceTraded(traded) if self.spot().covers(traded.instrument) => {
+                for trade in traded.trades.iter().filter(|trade| !trade.price.is_zero()) {
+                    if trade.stamp > self.now {
+                        self.measure_and_advance(trade.stamp);
+                    }
+                    let mut trades = [SourceTrade::NONE; TRADES_PER_EVENT];
+                    trades[0] = *trade;
+                    self.apply_to_parts(&SourceTraded { trades, ..*traded }.into(), stamp);
+                }
+                return;
+            }
+            _ => {}
+        }
+        self.apply_to_parts(event, stamp);
+    }
+
+    fn apply_to_parts(&mut self, event: &Event, stamp: Stamp) {
+        self.parts.iter_mut().for_each(|part| part.events.apply(event, stamp));
+    }
+
+    fn spot(&self) -> &Tracker {
+        &self.parts[0].events.tracker
+    }
+
+    /// `None` while no spot price connects the part's asset with the currency.
+    fn conversion(&self, part: &Part) -> Option<Conversion<'_>> {
+        let prices = &self.spot().prices;
+        if part.asset == prices.quote_name {
+            return Some(Conversion(None));
+        }
+        Some(Conversion(Some((prices, prices.valued(&part.asset)?))))
+    }
+
+    fn measure_and_advance(&mut self, next: Stamp) {
+        self.measure();
+        if self.parts.iter().any(|part| part.events.tracker.is_in_market()) {
+            self.in_market_ns += next.0.saturating_sub(self.now.0);
+        }
+        self.now = self.now.max(next);
+    }
+
+    fn measure(&mut self) {
+        let mut arrived = 0;
+        self.value = 0;
+        for index in 0..self.parts.len() {
+            let part = &self.parts[index];
+            let Some(conversion) = self.conversion(part) else { continue };
+            let tracker = &part.events.tracker;
+            let paid_in = tracker.start_value + tracker.transfers;
+            arrived += conversion.of(paid_in - part.paid_in);
+            self.value += conversion.of(tracker.value());
+            self.parts[index].paid_in = paid_in;
+        }
+        if arrived != 0 {
+            *(if self.has_started { &mut self.transfers } else { &mut self.start_value }) +=
+                arrived;
+            self.growth.mark(self.value - arrived);
+            self.growth.restart(self.value);
+            self.from.get_or_insert(self.now);
+        }
+        self.has_started |= self.parts.iter().any(|part| part.events.tracker.has_started);
+        let drawdown = self.growth.mark(self.value);
+        if self.from.is_some() {
+            let total_return = self.growth.total_return();
+            self.history.add_equity(EquityPoint {
+                time: self.now,
+                value: Amount(self.value),
+                total_return,
+                drawdown,
+            });
+            let time = Stamp(self.now.0.saturating_add_signed(-self.shift_ns));
+            self.periods.add(Standing { time, profit: self.profit(), total_return });
+        }
+    }
+
+    fn profit(&self) -> Amount {
+        Amount(self.value - self.start_value - self.transfers)
+    }
+
+    /// Returns the figures after the last event. `rejections` are as for [`EventTracker::summary`].
+    pub fn finish(mut self, mut rejections: Vec<RejectedOrders>) -> Result<WholeAccount, TooLarge> {
+        let mut all = Vec::new();
+        for (index, part) in self.parts.iter_mut().enumerate() {
+            let rejections =
+                if index == self.main { std::mem::take(&mut rejections) } else { Vec::new() };
+            let summary = part.events.summary(rejections)?;
+            all.push(Performance {
+                summary,
+                history: part.events.tracker.take_history().unwrap_or_default(),
+            });
+        }
+        let end = all.iter().fold(self.now, |end, part| end.max(part.summary.to));
+        self.measure_and_advance(end);
+        self.measure();
+        let is_used = |&(index, part): &(usize, &Performance)| {
+            let Summary { fills, start_value, end_value, .. } = part.summary;
+            index == self.main || fills > 0 || !start_value.is_zero() || !end_value.is_zero()
+        };
+        let used = Vec::from_iter(all.iter().enumerate().filter(is_used));
+        let parts = Vec::from_iter(used.iter().map(|(_, part)| part.summary.clone()));
+        let total = (used.len() > 1).then(|| self.total(&all[self.main].summary, &used));
+        let main = all.swap_remove(self.main);
+        let (total, main) = match total {
+            Some(total) => (total, Some(main)),
+            None => (main, None),
+        };
+        let run_ns = self.from.map_or(0, |from| end.0 - from.0);
+        let time_in_market = Ratio::of(self.in_market_ns.into(), run_ns.into());
+        Ok(WholeAccount { total, main, parts, periods: self.periods, time_in_market })
+    }
+
+    fn total(&self, main: &Summary, used: &[(usize, &Performance)]) -> Performance {
+        let growth = Some(self.growth).filter(|growth| growth.is_defined);
+        let mut total = Summary {
+            quote: self.spot().prices.quote_name.clone(),
+            from: self.from.unwrap_or(self.now),
+            to: self.now,
+            start_value: Amount(self.start_value),
+            end_value: Amount(self.value),
+            transfers: Amount(self.transfers),
+            profit: self.profit(),
+            total_return: growth.map(|growth| growth.total_return()),
+            drawdown_max: growth.map(|growth| growth.drawdown_max),
+            // These are what the parts leave unexplained, so they include the change of a wallet's exchange rate.
+            unrealized: self.profit(),
+            holdings_profit: self.profit(),
+            realized: Amount::ZERO,
+            round_trips: 0,
+            wins: 0,
+            rejections: Vec::new(),
+            symbols: Vec::new(),
+            unpriced: Vec::new(),
+            futures: None,
+            other_wallets: Vec::new(),
+            ..main.clone()
+        };
+        let mut sums = Totals::default();
+        let mut history = self.history.clone();
+        for &(index, Performance { summary, history: of_part }) in used {
+            let part = &self.parts[index];
+            total.rejections.extend_from_slice(&summary.rejections);
+            let Some(conversion) = self.conversion(part) else {
+                total.other_wallets.push(summary.quote.clone());
+                continue;
+            };
+            sums.add(&part.events.tracker.totals().converted(|amount| conversion.of(amount)));
+            add_part(&mut total, summary, conversion);
+            history.absorb(of_part, |amount| conversion.amount(amount));
+        }
+        let summary = Summary {
+            fees: Amount(sums.fees),
+            fills: sums.fills,
+            turnover: Amount(sums.turnover),
+            maker_share: Ratio::of(sums.maker_turnover, sums.turnover),
+            slippage: Amount(sums.slippage),
+            slippage_rate: Ratio::of(sums.slippage, sums.measured_turnover),
+            ..total
+        };
+        Performance { summary, history: history.finish(self.now) }
+    }
+}
+
+fn add_part(total: &mut Summary, part: &Summary, conversion: Conversion<'_>) {
+    let convert = |amount| conversion.amount(amount);
+    let mut explained = convert(part.realized) - convert(part.fees);
+    total.realized += convert(part.realized);
+    if let Some(futures) = part.futures {
+        let [funding, fees, cover] =
+            [futures.funding, futures.liquidation_fees, futures.insurance_cover].map(convert);
+        let sum = total.futures.get_or_insert_default();
+        sum.funding += funding;
+        sum.liquidation_fees += fees;
+        sum.insurance_cover += cover;
+        sum.liquidations += futures.liquidations;
+        explained += funding - fees + cover;
+    }
+    total.unrealized -= explained;
+    total.holdings_profit -= convert(part.trading_profit());
+    total.round_trips += part.round_trips;
+    total.wins += part.wins;
+    total.unpriced.extend_from_slice(&part.unpriced);
+    total.symbols.extend(part.symbols.iter().map(|symbol| SymbolSummary {
+        entry_price: symbol.entry_price.map(convert),
+        last_price: symbol.last_price.map(convert),
+        realized: convert(symbol.realized),
+        unrealized: convert(symbol.unrealized),
+        fees: convert(symbol.fees),
+        funding: convert(symbol.funding),
+        ..symbol.clone()
+    }));
+}
