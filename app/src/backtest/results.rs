@@ -31,6 +31,12 @@ pub(super) struct Results {
     liquidations: Liquidations,
 }
 
+pub(super) struct Finished {
+    pub(super) whole: WholeAccount,
+    pub(super) liquidations: Liquidations,
+    pub(super) has_gaps: bool,
+}
+
 impl Results {
     pub(super) fn new<'a>(
         exchange: &'a Handles,
@@ -93,7 +99,7 @@ impl Results {
         mut self,
         exchange: &Handles,
         warnings: &mut Vec<String>,
-    ) -> Result<(WholeAccount, Liquidations)> {
+    ) -> Result<Finished> {
         while self.poll()? {}
         let rejections = exchange.gateway.shared.console.rejections.lock();
         let account = self.account;
@@ -132,6 +138,6 @@ impl Results {
         }
         warnings.extend_from_slice(exchange.recording.caveats());
         warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
-        Ok((whole, self.liquidations))
+        Ok(Finished { whole, liquidations: self.liquidations, has_gaps: self.has_gaps })
     }
 }

@@ -9,21 +9,22 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use backtest::progress::ProgressBar;
-use backtest::{DataKind, Outcome, Problem};
+use backtest::{DataKind, Outcome, Problem, span_text};
 use certify::text::command_line;
 use feed::update::{Detail, Listing};
 use mirror::MirrorStatus;
-use protocol::{MILLISECOND_NS, Stamp};
+use protocol::{Amount, InstrumentDefinition, MILLISECOND_NS, Stamp};
 
 use super::bot::Bot;
 use super::options::Backtest;
-use super::results::Results;
+use super::results::{Finished, Results};
 use super::venue;
 use super::venue::Recorded;
+use crate::demo_account::ACCOUNT;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
 use backtest::clock;
 use backtest::plan::{Pace, Plan};
-use backtest::review::revalue;
+use backtest::review::{Played, Review, review};
 use backtest::watch::{Ending, Observation, Watch, announce};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -140,9 +141,9 @@ impl Run<'_> {
         let Run { options, exchange, .. } = *self;
         let (plan, clock) = (watch.plan.clone(), clock::request(&exchange.player, "pause")?);
         let (mut warnings, too_slow) = watch.finish();
-        let (whole, liquidations) = results.finish(exchange, &mut warnings)?;
+        let Finished { whole, liquidations, has_gaps } = results.finish(exchange, &mut warnings)?;
         let damage = clock.next.is_none().then(|| damage(&exchange.player)).transpose()?.flatten();
-        let outcome = Outcome {
+        let mut outcome = Outcome {
             command: command_line(&options.command),
             recordings: options.markets.market.iter().map(|it| it.display().to_string()).collect(),
             kinds: Vec::from_iter(BTreeSet::from_iter(exchange.listings.iter().map(kind))),
@@ -156,6 +157,7 @@ impl Run<'_> {
             end: clock.to.filter(|_| clock.next.is_some() || damage.is_some()),
             shift_ms: clock.shift_ms,
             problems: problem.into_iter().chain(damage).chain(too_slow).collect(),
+            leading_warnings: Vec::new(),
             warnings,
             settings,
             summary: whole.total.summary,
@@ -168,14 +170,39 @@ impl Run<'_> {
             revaluations: None,
             symbols: exchange.instruments.iter().map(|it| it.symbol.to_string()).collect(),
         };
-        Ok(Outcome {
-            revaluations: revalue(
-                &exchange.recording,
-                &exchange.listings,
-                &exchange.instruments,
-                &outcome,
-            ),
-            ..outcome
+        let Review { revaluations, leading_warnings, warnings } =
+            review(&self.played(has_gaps), &outcome);
+        outcome.warnings.extend(warnings.into_iter().chain(self.latency_warning()));
+        Ok(Outcome { revaluations, leading_warnings, ..outcome })
+    }
+
+    fn played(&self, has_gaps: bool) -> Played<'_> {
+        let Handles { recording, listings, instruments, deposits, .. } = self.exchange;
+        let deposited = |instrument: &InstrumentDefinition| {
+            let is_spot = Recorded::of(self.exchange).contract(instrument).is_none();
+            let own =
+                deposits.iter().filter(|deposit| is_spot && deposit.account.as_str() == ACCOUNT);
+            Amount(
+                own.filter(|deposit| deposit.asset == instrument.base)
+                    .map(|deposit| deposit.amount.0)
+                    .sum(),
+            )
+        };
+        let instruments = instruments.iter().map(|instrument| (instrument, deposited(instrument)));
+        Played { recording, listings, instruments: instruments.collect(), has_gaps }
+    }
+
+    /// A latency of a second or more is meant to change the fills.
+    fn latency_warning(&self) -> Option<String> {
+        let latency = self.options.latency.filter(|latency| latency.as_secs() > 0)?;
+        let candle_ns = self.exchange.listings.iter().map(|listing| listing.candle_ns).max()?;
+        let step = Duration::from_nanos(candle_ns / recordings::STEPS as u64);
+        (latency < step).then(|| {
+            format!(
+                "Inside these candles a price stands for {}, so a latency of {} changes few fills or none. Use shorter candles.",
+                span_text(step),
+                span_text(latency)
+            )
         })
     }
 }

@@ -187,6 +187,8 @@ pub struct Outcome {
     pub shift_ms: i64,
     /// The most important first.
     pub problems: Vec<Problem>,
+    /// Those that put the whole result in doubt, and come before it.
+    pub leading_warnings: Vec<String>,
     pub warnings: Vec<String>,
     /// Names as in the JSON, and values.
     pub settings: Vec<(&'static str, String)>,
@@ -300,12 +302,15 @@ impl Outcome {
         Some(covered.fold(Revaluation::default(), |sum, (_, more)| sum.plus(*more)))
     }
 
-    fn revaluation_warning(&self) -> Option<String> {
-        self.revaluation(&self.summary)?.warning(&self.summary)
+    fn first_warnings(&self) -> impl Iterator<Item = String> {
+        let of_paths = self
+            .revaluation(&self.summary)
+            .and_then(|revaluation| revaluation.warning(&self.summary));
+        self.leading_warnings.iter().cloned().chain(of_paths)
     }
 
     pub(crate) fn all_warnings(&self) -> impl Iterator<Item = String> {
-        self.revaluation_warning().into_iter().chain(self.warnings.iter().cloned())
+        self.first_warnings().chain(self.warnings.iter().cloned())
     }
 
     /// What any result of this run cannot know.
@@ -337,7 +342,7 @@ impl fmt::Display for Outcome {
         let line = |text: &str| one_line(text, LINE_LENGTH_MAX);
         let title = if self.problems.is_empty() { "Backtest" } else { "INCOMPLETE backtest" };
         writeln!(f, "\n{title}: {}", self.played())?;
-        self.revaluation_warning().map_or(Ok(()), |it| writeln!(f, "Warning: {}", line(&it)))?;
+        self.first_warnings().try_for_each(|warning| writeln!(f, "Warning: {}", line(&warning)))?;
         writeln!(f, "Mode: {}, because {}", self.mode.as_str(), line(&self.mode_reason))?;
         writeln!(f, "Symbols: {}", line(&self.title()))?;
         self.summary.write(self.figures(), f)?;

@@ -1,44 +1,162 @@
-//! Reads a recording of candles again after a run, to find what the result owes to generated prices.
+//! Reads a recording again after a run, to find what the result owes to generated prices and to impossible data.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
-use crate::{Outcome, Revaluation};
+use certify::text::count;
 use cli_support::progress::Progress;
 use feed::update::{Change, Listing};
-use pnl::FillRow;
-use protocol::{InstrumentDefinition, InstrumentId, MILLISECOND_NS, Stamp};
-use recordings::{Recording, step_time};
+use pnl::text::{exact, rounded, signed, time};
+use pnl::{FillRow, LEFTOVER_PARTS, mul_div};
+use protocol::{Amount, InstrumentDefinition, InstrumentId, MILLISECOND_NS, SCALE, Side, Stamp};
+use recordings::{Anomalies, Jump, Recording, step_time};
 
-/// Returns `None` unless candles were played. Damage ends the reading where it has ended the run.
-pub fn revalue(
-    recording: &Recording,
-    listings: &[Listing],
-    instruments: &[InstrumentDefinition],
-    outcome: &Outcome,
-) -> Option<BTreeMap<InstrumentId, Revaluation>> {
-    if listings.iter().all(|listing| listing.candle_ns == 0) {
-        return None;
-    }
-    let mut fills = BTreeMap::<&str, VecDeque<&FillRow>>::new();
+use crate::{Outcome, Revaluation};
+
+/// The most warnings of each importance. One more line counts the rest.
+const WARNINGS_MAX: usize = 5;
+
+/// The market of a run.
+pub struct Played<'a> {
+    pub recording: &'a Recording,
+    pub listings: &'a [Listing],
+    /// One for each listing, with the quantity of its base asset that the bot had at the start.
+    pub instruments: Vec<(&'a InstrumentDefinition, Amount)>,
+    pub has_gaps: bool,
+}
+
+#[derive(Default)]
+pub struct Review {
+    /// As in [`Outcome`].
+    pub revaluations: Option<BTreeMap<InstrumentId, Revaluation>>,
+    pub leading_warnings: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+/// What the bot did in one symbol, and what is wrong with its data.
+struct Symbol<'a> {
+    definition: &'a InstrumentDefinition,
+    deposited: Amount,
+    fills: Vec<&'a FillRow>,
+    /// The number of fills that have been revalued.
+    revalued: usize,
+    anomalies: Anomalies,
+}
+
+/// Damage ends the reading where it has ended the run.
+pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
+    let mut review = Review::default();
+    let is_needed = played.has_gaps || played.listings.iter().any(|listing| listing.candle_ns > 0);
+    let Some(updates) = is_needed.then(|| played.recording.recorded_updates().ok()).flatten()
+    else {
+        return review;
+    };
+    let mut fills = BTreeMap::<&str, Vec<&FillRow>>::new();
     for fill in &outcome.history.fills {
-        fills.entry(outcome.symbol(fill.instrument)).or_default().push_back(fill);
+        fills.entry(outcome.symbol(fill.instrument)).or_default().push(fill);
     }
+    let mut symbols =
+        Vec::from_iter(played.instruments.iter().map(|&(definition, deposited)| Symbol {
+            definition,
+            deposited,
+            fills: fills.remove(definition.symbol.as_str()).unwrap_or_default(),
+            revalued: 0,
+            anomalies: Anomalies::default(),
+        }));
     let shift_ns = outcome.shift_ms * MILLISECOND_NS.cast_signed();
-    let played = |time: Stamp| Stamp(time.0.saturating_add_signed(shift_ns));
-    let last = outcome.history.fills.last().map_or(outcome.summary.from, |it| it.time);
-    let updates = recording.recorded_updates().ok()?.flatten();
-    let (mut all, mut progress) = (None, Progress::new("revaluing the fills", true));
-    for (update, count) in updates.take_while(|it| played(it.time) <= last).zip(1..) {
+    let shifted = |time: Stamp| Stamp(time.0.saturating_add_signed(shift_ns));
+    let mut progress = Progress::new("checking the data", true);
+    let updates = updates.flatten().take_while(|update| shifted(update.time) <= outcome.summary.to);
+    for (update, count) in updates.zip(1..) {
         progress.count(count, "steps");
+        let symbol = &mut symbols[update.listing];
+        symbol.anomalies.follow(&update, played.listings[update.listing].tick);
         let Some(Change::Candle(candle)) = update.changes.last() else { continue };
-        let all: &mut BTreeMap<_, Revaluation> = all.get_or_insert_default();
-        let Some(fills) = fills.get_mut(instruments[update.listing].symbol.as_str()) else {
-            continue;
-        };
-        let generated = played(step_time(update.time, candle.until, 1))..=played(candle.until);
-        while let Some(fill) = fills.pop_front_if(|it| it.time <= *generated.end()) {
-            all.entry(fill.instrument).or_default().add(fill, &generated, candle);
+        let revaluations = review.revaluations.get_or_insert_default();
+        let generated = shifted(step_time(update.time, candle.until, 1))..=shifted(candle.until);
+        while let Some(fill) =
+            symbol.fills.get(symbol.revalued).filter(|fill| fill.time <= *generated.end())
+        {
+            revaluations.entry(fill.instrument).or_default().add(fill, &generated, candle);
+            symbol.revalued += 1;
         }
     }
-    all
+    symbols.iter().for_each(|symbol| symbol.add_warnings(outcome, &mut review));
+    for warnings in [&mut review.leading_warnings, &mut review.warnings] {
+        if warnings.len() > WARNINGS_MAX {
+            let more = warnings.drain(WARNINGS_MAX..).len();
+            warnings.push(format!(
+                "There are {more} more such faults in the data: `outcry market info` lists them."
+            ));
+        }
+    }
+    review
+}
+
+impl Symbol<'_> {
+    fn add_warnings(&self, outcome: &Outcome, review: &mut Review) {
+        let InstrumentDefinition { symbol, base, quote, .. } = self.definition;
+        let start = outcome.recorded(outcome.summary.from);
+        for &Jump { time: at, from, to } in
+            self.anomalies.jumps.iter().filter(|jump| jump.time > start)
+        {
+            let jump = format!(
+                "{symbol} jumps from {} to {} at {}, as after a token swap or a split.",
+                exact(Amount(from.0.into())),
+                exact(Amount(to.0.into())),
+                time(at)
+            );
+            let Some(held) = self.held_before(at, outcome) else {
+                review
+                    .warnings
+                    .push(format!("{jump} Indicators and buy-and-hold are wrong across it."));
+                continue;
+            };
+            let effect =
+                Amount(mul_div(held.0, i128::from(to.0) - i128::from(from.0), SCALE.into()));
+            review.leading_warnings.push(format!(
+                "{jump} The bot held {} {base} across it, which made {} {quote} that are probably not real. Use \
+                 adjusted prices, or leave that time out with --from or --to.",
+                exact(held),
+                signed(rounded(effect, 2))
+            ));
+        }
+        let in_idle_hours = self.anomalies.without_volume().flat_map(|span| {
+            let before =
+                |end: Stamp| self.fills.partition_point(|fill| outcome.recorded(fill.time) < end);
+            &self.fills[before(*span.start())..before(Stamp(span.end().0 + 1))]
+        });
+        let in_idle_hours = Vec::from_iter(in_idle_hours);
+        if let Some(first) = in_idle_hours.first() {
+            review.leading_warnings.push(format!(
+                "{symbol} had {} in hours without any volume, first at {}. The real market may have been closed, or empty.",
+                count(in_idle_hours.len(), "fill"),
+                time(outcome.recorded(first.time))
+            ));
+        }
+        if let Some((ended, held)) =
+            self.anomalies.ended.zip(self.held_before(Stamp::NEVER, outcome))
+        {
+            review.leading_warnings.push(format!(
+                "The data of {symbol} ends at {}, and the bot still holds {} {base}. That counts at its last price, \
+                 although a delisted coin may be worth nothing.",
+                time(ended),
+                exact(held)
+            ));
+        }
+    }
+
+    /// The position before a recorded time, unless it is only what a sale has left over.
+    fn held_before(&self, time: Stamp, outcome: &Outcome) -> Option<Amount> {
+        let mut held = self.deposited;
+        let mut is_open = !held.is_zero();
+        for fill in self.fills.iter().take_while(|fill| outcome.recorded(fill.time) < time) {
+            let quantity = Amount::from(fill.quantity);
+            held += if fill.side == Side::Buy { quantity } else { -quantity };
+            if fill.commission_asset == self.definition.base.as_str() {
+                held -= fill.commission;
+            }
+            is_open = held.0.abs() > quantity.0 / LEFTOVER_PARTS;
+        }
+        is_open.then_some(held)
+    }
 }

@@ -53,6 +53,7 @@ fn outcome(minutes: u64) -> Outcome {
         end: None,
         shift_ms: 0,
         problems: Vec::new(),
+        leading_warnings: vec![MARKUP.to_owned()],
         warnings: vec![MARKUP.to_owned()],
         settings: vec![("funds", MARKUP.to_owned())],
         summary: tracker.summary("a", vec![rejected]).unwrap(),

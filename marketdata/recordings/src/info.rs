@@ -11,6 +11,7 @@ use feed::escaped::Escaped;
 use feed::update::{Change, ContractCoverage, Detail, Listing, MarketUpdate};
 use protocol::{MINUTE_NS, Stamp};
 
+use crate::anomalies::{Anomalies, Jump};
 use crate::contracts::uncovered;
 use crate::interval::Interval;
 use crate::part::Findings;
@@ -53,12 +54,17 @@ fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
     let mut progress = Progress::new("playing", true);
     let played = recording.recorded_updates()?.zip(1..).try_for_each(|(update, count)| {
         progress.count(count, "steps");
-        update.map(|update| tallies[update.listing].add(&update))
+        let update = update?;
+        let tally = &mut tallies[update.listing];
+        tally.anomalies.follow(&update, recording.listings()[update.listing].tick);
+        tally.add(&update);
+        Ok(())
     });
     progress.end();
     for (listing, tally) in recording.listings().iter().zip(&tallies) {
         describe(listing, out)?;
         tally.print(out)?;
+        print_anomalies(&tally.anomalies, out)?;
         tally.print_contract(&listing.contract, out)?;
     }
     played
@@ -79,8 +85,27 @@ fn describe(listing: &Listing, out: &mut dyn Write) -> io::Result<()> {
     Ok(())
 }
 
+fn print_anomalies(anomalies: &Anomalies, out: &mut dyn Write) -> io::Result<()> {
+    for Jump { time, from, to } in anomalies.jumps.iter().take(DATA_GAPS_SHOWN_MAX) {
+        writeln!(
+            out,
+            "  jump    from {from} to {to} at {}: a token swap, a split, or an error?",
+            shown(time.0)
+        )?;
+    }
+    let mut idle = anomalies.without_volume();
+    for times in idle.by_ref().take(GAPS_SHOWN_MAX) {
+        writeln!(out, "  volume  none from {}", span(times.start().0, times.end().0))?;
+    }
+    match idle.count() {
+        0 => Ok(()),
+        more => writeln!(out, "          and {more} more times of an hour or longer"),
+    }
+}
+
 #[derive(Clone, Default)]
 struct Tally {
+    anomalies: Anomalies,
     span: Option<(u64, u64)>,
     instants: u64,
     updates: u64,

@@ -9,6 +9,7 @@
 //! `messages` reads recorded feeds, and `captures` replays those and recorded orders. Both use `lines`.
 #![deny(clippy::float_arithmetic)]
 
+mod anomalies;
 mod archives;
 mod book;
 mod captured;
@@ -36,6 +37,7 @@ mod recording;
 mod symbol;
 mod time;
 
+pub use anomalies::{Anomalies, Jump};
 pub use captures::listing::split_symbol;
 pub use contracts::uncovered;
 pub use convert::convert;
@@ -43,7 +45,7 @@ pub use date::{DateOrder, Zone};
 pub use info::info;
 pub use interval::Interval;
 pub use merge::MergedUpdates;
-pub use path::step_time;
+pub use path::{STEPS, step_time};
 pub use recording::Recording;
 pub use symbol::Options;
 

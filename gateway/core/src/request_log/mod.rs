@@ -3,6 +3,7 @@
 
 mod advice;
 mod fills;
+mod history;
 mod problems;
 
 use std::collections::VecDeque;
@@ -22,6 +23,7 @@ use crate::state::Views;
 use advice::Rejected;
 pub use advice::Silence;
 use fills::Knowledge;
+use history::Wanted;
 pub use problems::Problem;
 use problems::Problems;
 
@@ -76,6 +78,8 @@ pub struct LoggedRequest {
     method: Option<Method>,
     account: Option<AccountId>,
     symbol: Option<String>,
+    /// Set for a request for the candles of a recording.
+    candles: Option<Wanted>,
     /// The exchange's time.
     received: Stamp,
 }
@@ -134,6 +138,11 @@ impl RequestLog {
         let account = key.and_then(|key| accounts.account(key.account));
         let params = Vec::from_iter(params);
         let symbol = params.iter().find(|(name, _)| ["symbol", "symbols", "pair"].contains(name));
+        let is_for_candles = self.is_recorded
+            && matches!(
+                received.method,
+                Some(Method::Klines | Method::UiKlines | Method::ContinuousKlines)
+            );
         Some(Box::new(LoggedRequest {
             log: Arc::clone(self),
             entry: Entry {
@@ -145,6 +154,7 @@ impl RequestLog {
             method: received.method,
             account: account.map(|account| account.id),
             symbol: symbol.map(|(_, symbol)| cut(symbol, NAME_LENGTH_MAX)),
+            candles: is_for_candles.then(|| Wanted::of(&params)).flatten(),
             received: now,
         }))
     }
@@ -222,6 +232,9 @@ impl LoggedRequest {
                 self.entry.status = 200;
                 self.entry.response =
                     cut(if is_secret { HIDDEN } else { body }, RESPONSE_LENGTH_MAX);
+                if let Some(problem) = self.candles.and_then(|wanted| wanted.problem(body)) {
+                    state.problems.count(problem, 1);
+                }
                 if kind == Some(Kind::Cancel) {
                     state.problems.forget(advice::LATE_CANCEL);
                 }

@@ -33,7 +33,7 @@ use statistics::Statistics;
 pub use trades::step_time;
 pub(crate) use trades::{TRADES_MAX, split};
 use volume::RecentVolumes;
-pub(crate) use walk::STEPS;
+pub use walk::STEPS;
 use walk::Walk;
 
 /// Converts the candles of any number of listings, each in time order.

@@ -3,7 +3,7 @@
 use protocol::random::Random;
 
 /// The number of times at which the price of a candle changes after its open.
-pub(crate) const STEPS: usize = 10;
+pub const STEPS: usize = 10;
 /// The moves of one step. They happen at one time, and decide in which order stops and limits are reached.
 pub(super) const MOVES: usize = 32;
 pub(super) const POINTS: usize = STEPS * MOVES + 1;
