@@ -73,7 +73,7 @@ pub enum Command {
     /// Run your bot on a recorded market, and report its profit and loss
     ///
     /// Exits with 1 if the run is incomplete, and with 2 if it cannot be started.
-    Backtest(Backtest),
+    Backtest(Box<Backtest>),
     /// Run your bot through timeouts, disconnects and other faults, and judge how it copes
     ///
     /// Exits with 1 if the bot fails a scenario, and with 2 if nothing was tried or the run is

@@ -2,11 +2,13 @@
 //! (docs/reference/backtest.md).
 
 mod bot;
+mod compare;
 mod options;
 mod results;
 mod run;
 mod venue;
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{BufWriter, Write, stderr};
 use std::ops::ControlFlow;
@@ -21,13 +23,14 @@ use cli_support::Signals;
 
 use backtest::plan::{PaceFlags, Plan};
 pub use options::Backtest;
+use options::is_standard_output;
 
 /// Runs the backtest, and returns the exit code.
 pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> Result<u8> {
     let markets = &options.markets;
     ensure!(!markets.loops, "--loop never ends, so it has no result: use it with `outcry serve`");
     ensure!(!markets.mirror_bots, "a backtest has no other bots: leave --mirror-bots out");
-    let mut plan = Plan::of(&PaceFlags {
+    let plan = Plan::of(&PaceFlags {
         skip_idle: options.skip_idle,
         lockstep: markets.lockstep,
         speed: markets.speed,
@@ -37,6 +40,27 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
     options.isolation.check(&options.command)?;
     check_paths(options)?;
     crate::logging::hide_info();
+    let comparison = &options.comparison;
+    if let Some((folder, run)) =
+        comparison.comparison_folder.as_deref().zip(comparison.comparison_run)
+    {
+        let own = compare::options_of_run(options, folder, run)?;
+        return run_and_report(&own, plan, signals, |outcome| {
+            compare::write_result(outcome, folder, run)
+        });
+    }
+    if comparison.is_wanted() {
+        return compare::compare(options, &signals.stop, out);
+    }
+    run_and_report(options, plan, signals, |outcome| write_reports(options, outcome, out))
+}
+
+fn run_and_report(
+    options: &Backtest,
+    mut plan: Plan,
+    signals: &Signals,
+    report: impl FnOnce(&Outcome) -> Result<()>,
+) -> Result<u8> {
     let outcome = loop {
         plan = match run::run(options, plan, &signals.stop) {
             Ok(ControlFlow::Break(outcome)) => break outcome,
@@ -55,19 +79,15 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
         });
         options.data.as_deref().map_or(Ok(()), empty_folder)?;
     };
-    write_reports(options, &outcome, out)?;
+    report(&outcome)?;
     Ok(outcome.exit_code())
-}
-
-fn is_standard_output(path: &Path) -> bool {
-    path == Path::new("-")
 }
 
 /// Fails now for what would otherwise fail after a long run.
 fn check_paths(options: &Backtest) -> Result<()> {
-    let files =
-        options.report.iter().chain(options.json.iter().filter(|it| !is_standard_output(it)));
-    for file in files {
+    let json = options.json.iter().filter(|it| !is_standard_output(it));
+    let files = Vec::from_iter(options.report.iter().chain(json).chain(&options.comparison.csv));
+    for file in &files {
         check_writable(file)?;
         let is_same = |it: &Path| {
             fs::canonicalize(it).is_ok_and(|it| fs::canonicalize(file).ok() == Some(it))
@@ -81,8 +101,8 @@ fn check_paths(options: &Backtest) -> Result<()> {
         );
     }
     ensure!(
-        options.report.is_none() || options.report != options.json,
-        "--report and --json name the same file: give each its own"
+        BTreeSet::from_iter(&files).len() == files.len(),
+        "two of --report, --json and --csv name the same file: give each its own"
     );
     if let Some(data) = options.data.as_ref().filter(|it| it.exists()) {
         let is_empty = fs::read_dir(data).is_ok_and(|mut it| it.next().is_none());

@@ -1,9 +1,10 @@
 //! The command-line arguments of `outcry backtest`.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use backtest::comparison::Variable;
 use certify::account::AccountFlags;
 use certify::isolation::Isolation;
 use clap::builder::Resettable;
@@ -56,6 +57,8 @@ pub struct Backtest {
     #[arg(long, value_name = "DIR", value_parser = path_parser(), help_heading = "Result")]
     pub data: Option<PathBuf>,
     #[command(flatten)]
+    pub comparison: ComparisonFlags,
+    #[command(flatten)]
     pub account: AccountFlags,
     #[command(flatten)]
     pub isolation: Isolation,
@@ -66,6 +69,38 @@ pub struct Backtest {
     #[arg(last = true, required = true, index = 2, value_name = "COMMAND")]
     #[arg(help_heading = None::<&str>)]
     pub command: Vec<OsString>,
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct ComparisonFlags {
+    /// Run the bot with each of these values in an environment variable, as in FAST=5,10,20; may be repeated
+    #[arg(long, value_name = "NAME=VALUE,…", help_heading = "Comparison")]
+    pub vary: Vec<Variable>,
+    /// Run each combination with this many seeds, from --seed on, and show how much its result varies
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..), help_heading = "Comparison")]
+    pub seeds: Option<u16>,
+    /// Number of runs at the same time; default: one for each core
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..), help_heading = "Comparison")]
+    pub jobs: Option<u16>,
+    /// Write a row for each run to this file
+    #[arg(long, value_name = "FILE", value_parser = path_parser(), help_heading = "Comparison")]
+    pub csv: Option<PathBuf>,
+    /// In the process of one run: the folder that all runs share
+    #[arg(long, hide = true, requires = "comparison_run")]
+    pub comparison_folder: Option<PathBuf>,
+    /// In the process of one run: its number
+    #[arg(long, hide = true, requires = "comparison_folder")]
+    pub comparison_run: Option<usize>,
+}
+
+impl ComparisonFlags {
+    pub(super) fn is_wanted(&self) -> bool {
+        !self.vary.is_empty() || self.seeds.is_some() || self.csv.is_some()
+    }
+}
+
+pub(super) fn is_standard_output(path: &Path) -> bool {
+    path == Path::new("-")
 }
 
 /// All flags about recordings are those of `serve`. Those that make no sense here are hidden.

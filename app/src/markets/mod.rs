@@ -21,6 +21,7 @@ use clap::{ArgGroup, Args, Subcommand};
 use cli_support::open::path_parser;
 use marketdata::mirror::Speed;
 use protocol::Stamp;
+use protocol::synthetic::BookShape;
 
 pub use fetch::Fetch;
 pub use options::ReadOptions;
@@ -83,6 +84,10 @@ impl Markets {
     /// Whether generated prices are played like a recording.
     pub(crate) fn is_generated(&self) -> bool {
         is_generated(&self.market)
+    }
+
+    pub(crate) fn recording_options(&self, seed: u64, shape: BookShape) -> recordings::Options {
+        recordings::Options { seed, shape, is_futures: self.futures, ..self.read.to_options() }
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -124,12 +124,7 @@ impl Sources {
                 generated_instruments = Some(generated.instruments);
                 replay
             } else {
-                let options = recordings::Options {
-                    seed: args.seed,
-                    shape,
-                    is_futures: markets.futures,
-                    ..markets.read.to_options()
-                };
+                let options = markets.recording_options(args.seed, shape);
                 prepare_replay(
                     Recording::open(&markets.market, &options)?,
                     markets,

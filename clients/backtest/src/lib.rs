@@ -2,6 +2,7 @@
 //! market, the watch on both, and the result as text, JSON and HTML (docs/reference/backtest.md).
 
 pub mod clock;
+pub mod comparison;
 pub mod faketime;
 mod html;
 mod json;

@@ -43,6 +43,31 @@ fn line(now: Stamp, (from, to): (Stamp, Option<Stamp>), elapsed: Duration) -> St
     format!("{}  {}{}", bar(done, all), time(now.min(to)), left.unwrap_or_default())
 }
 
+/// The progress of a comparison.
+pub struct RunsBar {
+    bar: ProgressBar,
+    runs: u32,
+}
+
+impl RunsBar {
+    pub fn start(runs: usize) -> RunsBar {
+        RunsBar { bar: ProgressBar::start(), runs: runs as u32 }
+    }
+
+    pub fn show(&mut self, done: usize) {
+        if self.bar.line.poll_due() {
+            let done = done as u32;
+            let left = (self.bar.began.elapsed() * (self.runs - done)).checked_div(done);
+            let left = left.map(|left| format!(", {} left", span_text(left))).unwrap_or_default();
+            self.bar.line.show(format!(
+                "{}  {done} of {} runs{left}",
+                bar(done.into(), self.runs.into()),
+                self.runs
+            ));
+        }
+    }
+}
+
 /// Prints a line above the bar.
 pub fn notice(text: &str) {
     write_above(format!("outcry: {}\n", one_line(text, 1_000)).as_bytes());

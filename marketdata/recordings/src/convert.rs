@@ -29,14 +29,15 @@ pub fn convert(paths: &[PathBuf], options: &Options, to: &Path, out: &mut dyn Wr
     let mut draft = tempfile::tempfile_in(folder).with_context(failed)?;
     let options = &Options { is_futures: true, ..options.clone() };
     let recording = Recording::open(paths, options).with_context(failed)?;
-    let steps = write(&recording, &draft).with_context(failed)?;
+    let steps = write_compact(&recording, &draft).with_context(failed)?;
     let bytes = publish(&mut draft, folder, &to).with_context(failed)?;
     recording.warnings().iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
     let symbols = recording.listings().len();
     Ok(writeln!(out, "{name}: symbols {symbols}, updates {steps}, bytes {bytes}")?)
 }
 
-fn write(recording: &Recording, file: &File) -> Result<u64> {
+/// Returns the number of updates.
+pub fn write_compact(recording: &Recording, file: &File) -> Result<u64> {
     let mut writer = Writer::new(file, recording.listings())?;
     let (mut progress, mut count) = (Progress::new("converting", true), 0);
     for update in recording.recorded_updates()? {

@@ -40,7 +40,7 @@ mod time;
 pub use anomalies::{Anomalies, Jump};
 pub use captures::listing::split_symbol;
 pub use contracts::uncovered;
-pub use convert::convert;
+pub use convert::{convert, write_compact};
 pub use date::{DateOrder, Zone};
 pub use info::info;
 pub use interval::Interval;

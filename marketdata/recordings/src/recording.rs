@@ -106,6 +106,13 @@ impl Recording {
         &self.caveats
     }
 
+    /// Whether [`Recording::recorded_updates`] depend on the seed, because candles stand beside data with a book.
+    pub fn has_paths_in_its_updates(&self) -> bool {
+        let has_both =
+            |listing: &Listing| listing.candle_ns > 0 && listing.detail != Detail::Trades;
+        self.has_mixed_books || self.listings.iter().any(has_both)
+    }
+
     /// Returns the updates from a time on, starting with snapshots of the books that are valid then. Only the
     /// compact format can seek without reading all earlier data. Fails if there is damage on the way.
     pub fn updates(&self, from: Stamp) -> Result<MergedUpdates> {

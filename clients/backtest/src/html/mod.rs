@@ -3,14 +3,14 @@
 mod charts;
 pub(crate) mod heat;
 mod plot;
-mod tables;
+pub(crate) mod tables;
 mod zoom;
 
 use html_page::{escaped, html_page};
 
 use crate::outcome::Outcome;
 
-const STYLE: &str = include_str!("page.css");
+pub(crate) const STYLE: &str = include_str!("page.css");
 /// The most recordings that are named.
 const RECORDINGS_MAX: usize = 5;
 
@@ -66,7 +66,11 @@ fn head(outcome: &Outcome) -> String {
     )
 }
 
-fn notes(class: &str, title: &str, lines: impl Iterator<Item = impl ToString>) -> String {
+pub(crate) fn notes(
+    class: &str,
+    title: &str,
+    lines: impl Iterator<Item = impl ToString>,
+) -> String {
     let lines: String = lines.map(|it| format!("<li>{}", escaped(&it.to_string()))).collect();
     match lines.is_empty() {
         true => lines,

@@ -13,7 +13,7 @@ use crate::outcome::{Outcome, part_name, span_text};
 const END_ROWS: usize = 250;
 
 /// A column whose name begins with `>` holds numbers.
-fn table<T>(
+pub(crate) fn table<T>(
     title: &str,
     columns: &[&str],
     rows: &[T],

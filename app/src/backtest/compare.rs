@@ -1,0 +1,244 @@
+//! `--vary` and `--seeds`. Each run is a process of its own, which gets the same command line and two hidden flags.
+
+use std::borrow::Cow;
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::io::{Read, Seek, SeekFrom, Write, stderr};
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use backtest::comparison::{Comparison, RunResult, Runs};
+use backtest::progress::{RunsBar, notice};
+use backtest::{Outcome, Problem};
+use certify::text::command_line;
+use history::read::export::escape_formula;
+use protocol::Amount;
+use recordings::Recording;
+use rustix::process::{Pid, Signal, kill_process};
+
+use super::options::{Backtest, is_standard_output};
+use crate::arguments::Settings;
+use crate::commands::load_with_names;
+use crate::markets::ReadOptions;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const RECORDING: &str = "recording.market";
+/// The end of a failed run's output that is searched for its last line.
+const OUTPUT_END_BYTES: u64 = 4_096;
+
+/// The files of one run in the shared folder.
+fn result_file(folder: &Path, run: usize) -> PathBuf {
+    folder.join(format!("{run}.json"))
+}
+
+fn output_file(folder: &Path, run: usize) -> PathBuf {
+    folder.join(format!("{run}.log"))
+}
+
+fn runs(options: &Backtest) -> Result<Runs> {
+    Runs::new(
+        &options.comparison.vary,
+        options.seed,
+        options.comparison.seeds.map_or(1, usize::from),
+    )
+}
+
+/// Returns the options with which the process of one run works.
+pub(super) fn options_of_run(options: &Backtest, folder: &Path, run: usize) -> Result<Backtest> {
+    let mut own =
+        Backtest { seed: runs(options)?.seed(run), report: None, json: None, ..options.clone() };
+    if folder.join(RECORDING).exists() {
+        own.markets.market = vec![folder.join(RECORDING)];
+        own.markets.read = ReadOptions::default();
+    }
+    Ok(own)
+}
+
+pub(super) fn write_result(outcome: &Outcome, folder: &Path, run: usize) -> Result<()> {
+    Ok(fs::write(result_file(folder, run), RunResult::of(outcome).0.to_string())?)
+}
+
+/// Runs all combinations, and returns the exit code.
+pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write) -> Result<u8> {
+    ensure!(options.data.is_none(), "--data keeps one run: leave it out, or --vary and --seeds");
+    let runs = runs(options)?;
+    let folder = tempfile::Builder::new().prefix("outcry-backtests-").tempdir();
+    let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
+    convert_recording(options, &folder.path().join(RECORDING))?;
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    let jobs = if options.listen.is_some() {
+        1
+    } else {
+        options.comparison.jobs.map_or(cores, usize::from)
+    };
+    let results = Processes { runs: &runs, folder: folder.path(), running: Vec::new() }
+        .run_all(jobs, stop)?;
+    let comparison = Comparison { command: command_line(&options.command), runs, results };
+    write_reports(options, &comparison, out)?;
+    if stop.load(Ordering::Acquire) {
+        return Ok(Problem::Interrupted.exit_code());
+    }
+    Ok(u8::from(!comparison.is_complete()))
+}
+
+/// Reads the files once, and leaves them in the compact format for all runs. That is left out where the file would not
+/// give the same results.
+fn convert_recording(options: &Backtest, to: &Path) -> Result<()> {
+    let settings =
+        Settings { config: options.config.clone(), data: None, set: options.set.clone() };
+    let config = load_with_names(&settings, None, config::Names::AlsoOthers)?;
+    let markets = &options.markets;
+    if markets.is_generated() {
+        return Ok(());
+    }
+    let reading =
+        markets.recording_options(options.seed, markets.shape.over(config.local.book_shape));
+    let recording = Recording::open(&markets.market, &reading)?;
+    recording.warnings().iter().for_each(|warning| notice(warning));
+    if recording.has_paths_in_its_updates() {
+        return Ok(());
+    }
+    let file = File::create(to).context("cannot write a temporary file: set TMPDIR")?;
+    if let Err(error) = recordings::write_compact(&recording, &file) {
+        notice(&format!("each run reads the files itself: {error:#}"));
+        fs::remove_file(to)?;
+    }
+    Ok(())
+}
+
+struct Processes<'a> {
+    runs: &'a Runs,
+    folder: &'a Path,
+    running: Vec<(usize, Child)>,
+}
+
+impl Processes<'_> {
+    fn run_all(mut self, jobs: usize, stop: &AtomicBool) -> Result<Vec<RunResult>> {
+        let count = self.runs.count();
+        let mut results =
+            vec![RunResult::without_figures("interrupted", "The run was not started."); count];
+        let mut bar = RunsBar::start(count);
+        let mut started = 0;
+        let mut is_stopping = false;
+        loop {
+            if !is_stopping && stop.load(Ordering::Acquire) {
+                is_stopping = true;
+                self.interrupt();
+            }
+            while !is_stopping && started < count && self.running.len() < jobs {
+                self.running.push((started, self.start(started)?));
+                started += 1;
+            }
+            if self.running.is_empty() {
+                return Ok(results);
+            }
+            bar.show(started - self.running.len());
+            thread::sleep(POLL_INTERVAL);
+            let has_ended = |(_, child): &mut (usize, Child)| !matches!(child.try_wait(), Ok(None));
+            for (run, _) in Vec::from_iter(self.running.extract_if(.., has_ended)) {
+                results[run] = self.take_result(run);
+            }
+        }
+    }
+
+    fn start(&self, run: usize) -> Result<Child> {
+        let mut arguments = Vec::from_iter(std::env::args_os().skip(1));
+        let end = arguments
+            .iter()
+            .position(|argument| argument == "--")
+            .context("no command follows --")?;
+        let mut folder = OsString::from("--comparison-folder=");
+        folder.push(self.folder);
+        arguments.splice(end..end, [folder, format!("--comparison-run={run}").into()]);
+        let output = File::create(output_file(self.folder, run))?;
+        let mut command = Command::new(sdk::this_program());
+        command.args(arguments).envs(self.runs.values(run));
+        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
+        // Only this process gets Ctrl-C. A run would take it and the forwarded signal as two, and leave its bot behind.
+        command.process_group(0);
+        command.spawn().context("cannot start a run")
+    }
+
+    fn take_result(&self, run: usize) -> RunResult {
+        let output = output_file(self.folder, run);
+        let last_line = last_line(&output).unwrap_or_default();
+        // The whole folder is removed later anyway.
+        let _ = fs::remove_file(output);
+        let written = fs::read(result_file(self.folder, run)).unwrap_or_default();
+        let Ok(mut result) = serde_json::from_slice(&written).map(RunResult) else {
+            return RunResult::without_figures(
+                "error",
+                &format!("The run has no result: {last_line}"),
+            );
+        };
+        if result.0["status"] == "bot-failed" && !last_line.is_empty() {
+            result.0["problems"][0] =
+                format!("The bot failed. The last line of its output: {last_line}").into();
+        }
+        result
+    }
+
+    fn interrupt(&self) {
+        for (_, child) in &self.running {
+            // It may have ended already.
+            let _ = kill_process(Pid::from_child(child), Signal::TERM);
+        }
+    }
+}
+
+impl Drop for Processes<'_> {
+    fn drop(&mut self) {
+        self.interrupt();
+        self.running.iter_mut().for_each(|(_, child)| drop(child.wait()));
+    }
+}
+
+fn last_line(path: &Path) -> Option<String> {
+    let mut file = File::open(path).ok()?;
+    file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(OUTPUT_END_BYTES)))
+        .ok()?;
+    let mut end = Vec::new();
+    file.read_to_end(&mut end).ok()?;
+    Some(String::from_utf8_lossy(&end).lines().rfind(|line| !line.trim().is_empty())?.to_owned())
+}
+
+fn write_reports(options: &Backtest, comparison: &Comparison, out: &mut dyn Write) -> Result<()> {
+    let write = |path: &Path, bytes: &[u8]| {
+        fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))
+    };
+    let json = format!("{:#}\n", comparison.to_json());
+    // A reader that closes the pipe early must not cost the files.
+    let printed = match options.json.as_deref().filter(|path| is_standard_output(path)) {
+        Some(_) => write!(stderr(), "{comparison}").and_then(|()| out.write_all(json.as_bytes())),
+        None => write!(out, "{comparison}"),
+    };
+    let printed = printed.and_then(|()| out.flush());
+    if let Some(path) = &options.report {
+        write(path, comparison.html().as_bytes())?;
+        notice(&format!("the report is in {}", path.display()));
+    }
+    if let Some(path) = options.json.as_deref().filter(|path| !is_standard_output(path)) {
+        write(path, json.as_bytes())?;
+    }
+    if let Some(path) = &options.comparison.csv {
+        write(path, &csv(comparison)?)?;
+    }
+    Ok(printed?)
+}
+
+fn csv(comparison: &Comparison) -> Result<Vec<u8>> {
+    fn as_text_or_number(cell: &str) -> Cow<'_, str> {
+        let is_number = Amount::parse(cell.strip_prefix('-').unwrap_or(cell)).is_ok();
+        if is_number { cell.into() } else { escape_formula(cell) }
+    }
+    let mut writer = csv::Writer::from_writer(Vec::new());
+    for row in comparison.csv_rows() {
+        writer.write_record(row.iter().map(|cell| as_text_or_number(cell).into_owned()))?;
+    }
+    Ok(writer.into_inner()?)
+}
