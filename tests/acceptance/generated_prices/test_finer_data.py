@@ -8,7 +8,7 @@ import os
 
 import numpy as np
 import pytest
-from lockstep import backtest
+from support.lockstep import futures_backtest
 from markets import HOUR, MINUTE, candles, marks_of, merged, walks, write
 from strategies import OTHER, STRATEGIES, SYMBOL, Hour, basis, bracket, close_all, pairs
 from support.soak import IS_SOAK
@@ -35,7 +35,7 @@ def play(binary, folder, market, strategy, minutes):
     if strategy is basis:
         arguments += ["--mark", write(folder / f"marks/{SYMBOL}.csv", market["marks"])]
     balances = [10_000]
-    with backtest(binary, *arguments) as test:
+    with futures_backtest(binary, *arguments) as test:
         for hour in market[SYMBOL][:-60:60, 0]:
             test.run(int(hour) + HOUR // 2)
             strategy(Hour(test))

@@ -4,7 +4,7 @@ from statistics import NormalDist
 
 import numpy as np
 import pytest
-from lockstep import backtest
+from support.lockstep import futures_backtest
 from markets import HOUR, START, candles, marks_of, walks, write
 
 HOURS, MOVES = 3_200, 300
@@ -61,7 +61,7 @@ def test_no_readable_quantity_predicts_the_rest_of_a_candle(binary, tmp_path):
         write(tmp_path / f"traded/{symbol}.csv", candles(prices[symbol], MOVES, HOUR))
         write(tmp_path / f"marks/{symbol}.csv", candles(marks_of(prices[symbol]), hours * MOVES, hours * HOUR))
     rows, rests = [], []
-    with backtest(binary, tmp_path / "traded", "--mark", tmp_path / "marks") as test:
+    with futures_backtest(binary, tmp_path / "traded", "--mark", tmp_path / "marks") as test:
         for hour in range(1, HOURS):
             test.run(START + hour * HOUR + (1 + hour % 9) * HOUR // 10)
             seen = {symbol: readable(test, symbol) for symbol in SYMBOLS}
@@ -85,7 +85,7 @@ def test_a_triangle_offers_no_arbitrage(binary, tmp_path):
     bitcoin, ether = walks(2, 100, MOVES)
     for symbol, prices in {"BTCUSDT": bitcoin / 100, "ETHUSDT": ether, "ETHBTC": 100 * ether / bitcoin}.items():
         write(tmp_path / f"{symbol}.csv", candles(prices, MOVES, HOUR))
-    with backtest(binary, tmp_path) as test:
+    with futures_backtest(binary, tmp_path) as test:
         for step in range(1, 1_000):
             test.run(START + step * HOUR // 10)
             assert test.price("ETHBTC") * test.price("BTCUSDT") == pytest.approx(test.price("ETHUSDT"), rel=0.000_05)
@@ -99,7 +99,7 @@ def test_closed_candles_equal_the_files_and_a_gap_has_none(binary, tmp_path, hou
     marks[::3, 1] = marks[::3, 2:4].mean(1)
     traded, marks = (it[(it[:, 0] - START) // (24 * HOUR) != 2] for it in (traded, marks))
     options = ["--mark", write(tmp_path / "marks/BTCUSDT.csv", marks)] if hours else []
-    with backtest(binary, write(tmp_path / "BTCUSDT.csv", traded), *options) as test:
+    with futures_backtest(binary, write(tmp_path / "BTCUSDT.csv", traded), *options) as test:
         test.run("end")
         served = np.array(test.get("klines", symbol="BTCUSDT", interval="1h"), float)
         np.testing.assert_allclose(served[:, [0, 1, 2, 3, 4, 5, 9]], traded, rtol=0, atol=0.000_06)
