@@ -38,6 +38,10 @@ pub(super) fn start(
 ) -> Result<(EmbeddedExchange, Handles)> {
     let mut set = vec![format!("data.runtime_directory={}", runtime.display())];
     set.push("demo.extras=none".to_owned());
+    if options.data.is_none() {
+        // Its folder is deleted afterwards, so nothing needs to reach the disk.
+        set.push("log.async_interval_ms=60000".to_owned());
+    }
     set.extend(options.set.iter().cloned());
     let serve = arguments::Serve {
         settings: arguments::Settings {
