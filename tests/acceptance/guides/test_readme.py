@@ -67,6 +67,8 @@ def test_the_pytest_example_passes(terminal):
 
 
 def test_the_backtest_reports_profit_drawdown_and_fees(terminal):
-    printed = terminal.run(BACKTEST).lower()
-    for figure in ["profit", "drawdown", "fees"]:
-        assert figure in printed
+    printed = terminal.run(BACKTEST)
+    _, shown = blocks(PAGE, "text")[1]
+    assert_printed(shown, printed)
+    assert "Fees" in printed
+    assert "Warning" not in printed

@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 from support.commands import client_environment, run
+from support.manual import block
 from support.paths import ROOT
 
 BACKTEST = "outcry backtest BTCUSDT_1h.csv --from 2024-03-14"
@@ -47,8 +48,9 @@ def test_the_careful_bot_is_certified(shell):
     assert "passed" in shell("outcry certify --strict --only timeout-placed -- python3 careful_bot.py")
 
 
-def test_a_lockstep_backtest_has_the_native_result(shell):
-    command = f"{BACKTEST} --json - -- python3 crossover_bot.py 2>/dev/null"
+def test_a_lockstep_backtest_has_the_native_result(shell, tmp_path):
+    (tmp_path / "dip_bot.py").write_text(block("docs/guides/backtest.md", "python", "dip_bot.py"))
+    command = f"{BACKTEST} --json - -- python3 dip_bot.py 2>/dev/null"
     portable, native = json.loads(shell(command)), json.loads(shell(command, "env"))
     assert portable["fills"] > 0
     assert portable["fillList"] == native["fillList"]
