@@ -142,10 +142,11 @@ impl<'a> Steps<'a> {
         if started < due {
             return Ok(None);
         }
-        if matches!(step.action, Some(Action::Move | Action::Thin | Action::Gap))
+        if matches!(step.action, Some(Action::Move | Action::Thin | Action::Gap | Action::Delist))
             && setup.market.instrument.is_recorded
         {
-            self.abandoned = Some("the prices of a recorded market cannot be changed".to_owned());
+            self.abandoned =
+                Some("the prices and the book of a moving market cannot be changed".to_owned());
             return Ok(None);
         }
         let may_skip = step.optional && started >= due + OPTIONAL_TIME;
