@@ -21,5 +21,6 @@ pub mod virtual_clock;
 pub mod wake;
 
 pub use system::{
-    boot_id, check_choice, closed_by_peer, is_portable, load_average, memory_folder, require_linux, shared_memory,
+    boot_id, check_choice, closed_by_peer, is_portable, load_average, memory_folder, require_linux,
+    shared_memory,
 };

@@ -63,7 +63,8 @@ pub fn closed_by_peer(sockets: impl Iterator<Item = RawFd>) -> Vec<RawFd> {
     const CLOSED: libc::c_short = libc::POLLRDHUP | libc::POLLHUP;
     #[cfg(not(target_os = "linux"))]
     const CLOSED: libc::c_short = libc::POLLHUP;
-    let mut polled = Vec::from_iter(sockets.map(|fd| libc::pollfd { fd, events: CLOSED, revents: 0 }));
+    let mut polled =
+        Vec::from_iter(sockets.map(|fd| libc::pollfd { fd, events: CLOSED, revents: 0 }));
     // SAFETY: it writes only to the entries of the vector.
     unsafe { libc::poll(polled.as_mut_ptr(), polled.len() as libc::nfds_t, 0) };
     polled.iter().filter(|socket| socket.revents & CLOSED != 0).map(|socket| socket.fd).collect()

@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
-use marketdata::mirror::{ClockCallback, ClockRequest, InlineReader, ClockState, Fidelity};
+use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
 use protocol::instrument::AssetName;
 use protocol::{ApiKey, Sequence};
 use status::{ClusterState, CommandTimes, FanoutState, ItchState};
