@@ -78,4 +78,4 @@ def close_all(test):
     test.signed("DELETE", "v1/algoOpenOrders", symbol=SYMBOL)
     for position in test.signed("GET", "v3/positionRisk"):
         if quantity := float(position["positionAmt"]):
-            test.order(position["symbol"], -quantity)
+            test.order(position["symbol"], -quantity, reduceOnly="true")
