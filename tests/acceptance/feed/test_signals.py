@@ -74,7 +74,10 @@ def test_python_and_rest_in_a_recorded_market(start, name, book, options, is_sha
 
 def test_python_on_a_live_feed(start, venue):
     recorded = [it for _, it in messages(recording(SPOT))]
-    venue.snapshot = next(it for it in recorded if "lastUpdateId" in it)
+    snapshot = next(it for it in recorded if "lastUpdateId" in it)
+    # The model takes it as the whole book. With a round number of levels the feed would take it as cut.
+    far = {"bids": ["1.00000000", "1.00000000"], "asks": ["1000000.00000000", "1.00000000"]}
+    venue.snapshot = snapshot | {side: [*snapshot[side], level] for side, level in far.items()}
     # The mock plays faster than real time, and then stops.
     exchange = start("--set=feed.sources=binance:BTCUSDT", "--set=feed.levels_max=0", "--set=feed.delay_max_ms=60000")
     until(lambda: get(exchange, "/feed/v1/status")["sources"], "the feed")
