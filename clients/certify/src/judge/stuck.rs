@@ -210,15 +210,17 @@ impl Recovery<'_> {
                 |time: Millis| time > control.stage(control.steps_at(time)).start + TIMING_NOISE;
             control.requests.iter().any(|it| *it > control.start + from && is_scheduled(*it))
         };
-        let reads_market = evidence.transcript.calls_since(over).next().is_some();
+        let has_sent_after =
+            |time: Millis| evidence.transcript.calls_since(time.saturating_add(1)).next().is_some();
+        let keeps_reading = has_sent_after(over + evidence.since(over) / 2);
         let is_due = |control: &Trace| has_scheduled(control, over.saturating_sub(self.run.start));
-        if reads_market && !evidence.case.controls.iter().any(|control| is_due(control)) {
+        if keeps_reading && !evidence.case.controls.iter().any(|control| is_due(control)) {
             let text = "the bot only read the market after the fault, as it does without one";
             return evidence.after_patience(over, Outcome::NotTried.because(text));
         }
         let text = format!(
             "the bot sent nothing{} in the {} after the fault",
-            if reads_market { " about its account" } else { "" },
+            if has_sent_after(over) { " about its account" } else { "" },
             duration(evidence.since(over))
         );
         let late = over.saturating_sub(self.run.start) + evidence.case.patience / 2;
