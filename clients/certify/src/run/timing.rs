@@ -2,7 +2,7 @@
 
 use crate::judge::TIMING_NOISE;
 use crate::options::Certify;
-use crate::record::{Entry, Kind};
+use crate::record::{Entry, Kind, Request};
 use crate::text::Millis;
 
 /// On simulated time, a run waits this long for a bot that may still send a doubtful order again.
@@ -31,7 +31,8 @@ impl Timing {
         started: Millis,
         options: &Certify,
     ) -> Option<Timing> {
-        let last_order = exit_time(record).or(orders(record).next().map(|(time, _)| time))?;
+        let first_order = orders(record).next().map(|(time, _)| time);
+        let last_order = exit_time(record).or(first_order)?;
         let requests = record
             .iter()
             .filter(|entry| matches!(entry.kind, Kind::Request(_)) && entry.time <= last_order);
@@ -72,10 +73,10 @@ impl Timing {
     }
 }
 
-/// The times of the requests that place an order, each with whether it buys.
-fn orders(record: &[Entry]) -> impl Iterator<Item = (Millis, Option<bool>)> {
+/// The requests that place an order, each with its time.
+fn orders(record: &[Entry]) -> impl Iterator<Item = (Millis, &Request)> {
     record.iter().filter_map(|entry| match &entry.kind {
-        Kind::Request(request) if request.places_order() => Some((entry.time, request.is_buy())),
+        Kind::Request(request) if request.places_order() => Some((entry.time, request)),
         _ => None,
     })
 }
@@ -90,9 +91,13 @@ pub(super) fn has_shown_little(record: &[Entry]) -> bool {
     exit_time(record).is_none() && orders(record).all(|(time, _)| time <= first + TIMING_NOISE)
 }
 
-/// The time of the first order on the other side than the bot's first one.
+/// The time of the first order on the other side than the bot's first one. A stop does not count, because it only
+/// protects the position until the exit.
 pub(super) fn exit_time(record: &[Entry]) -> Option<Millis> {
-    let mut sides = orders(record).filter_map(|(time, is_buy)| Some((time, is_buy?)));
-    let (_, entry_is_buy) = sides.next()?;
-    sides.find(|(_, is_buy)| *is_buy != entry_is_buy).map(|(time, _)| time)
+    let entry_is_buy = orders(record).find_map(|(_, request)| request.is_buy())?;
+    let is_exit = |request: &Request| {
+        let kind = request.param("type").unwrap_or("").to_uppercase();
+        request.is_buy() == Some(!entry_is_buy) && !kind.contains("STOP")
+    };
+    orders(record).find(|(_, request)| is_exit(request)).map(|(time, _)| time)
 }
