@@ -34,7 +34,7 @@ use super::bots::Bots;
 use super::demo_tls::{self, Ed25519Key};
 use super::fix_ports::{self, FixAddresses};
 use super::link::{self, EventLog, FeedLog, NodeLink, SlotLink};
-use super::port::{Port, StandbyThread};
+use super::port::{FallbackThread, Port};
 use super::read_models::ReadModels;
 use super::sources::is_mirrored;
 use super::start::Startup;
@@ -114,7 +114,7 @@ fn order_book_source(data: PathBuf, readers: Readers) -> Arc<OrderBookSource> {
 /// A running gateway.
 pub(super) struct GatewayThread {
     thread: JoinHandle<Result<Apis>>,
-    standby: StandbyThread,
+    fallback: FallbackThread,
     stop: watch::Sender<bool>,
     connections: Arc<SocketCounter>,
     bots: Option<Bots>,
@@ -166,7 +166,7 @@ impl GatewayThread {
         let faults = start.config.local.injects_faults.then(|| fault_injection(start, &apis));
         let faults = faults.transpose()?;
         let connections = Arc::clone(&apis.gateway.scheduler.sockets);
-        let (listener, standby) = port.open()?;
+        let (listener, fallback) = port.open()?;
         let mut address = listener.local_addr()?;
         if start.demo.is_some() {
             address = reachable(address);
@@ -194,7 +194,7 @@ impl GatewayThread {
         }
         Ok(GatewayThread {
             thread,
-            standby,
+            fallback,
             stop,
             connections,
             bots,
@@ -345,7 +345,7 @@ impl GatewayThread {
 
     /// Stops accepting requests and completes those in flight. Returns the gateway, whose views are still valid.
     pub(super) fn stop(self) -> Result<Apis> {
-        drop(self.standby);
+        drop(self.fallback);
         self.stop.send_replace(true);
         joined(self.thread)
     }

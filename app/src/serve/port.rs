@@ -1,10 +1,10 @@
-//! The gateway's listening port, and the standby server that holds it during start-up.
+//! The gateway's listening port, and the fallback server that holds it during start-up.
 
 use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 
 use anyhow::{Context, Result};
-use gateway::standby::Standby;
+use gateway::fallback::Fallback;
 use gateway_core::{Host, Options};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -19,14 +19,14 @@ pub(super) struct Port {
     listener: std::net::TcpListener,
     /// Their connections wait in the backlog until the gateway runs.
     pub(super) fix: Vec<(gateway_fix::Role, std::net::TcpListener)>,
-    standby: Arc<Standby>,
-    thread: StandbyThread,
-    /// Gets a message when the standby server accepts no more connections.
+    fallback: Arc<Fallback>,
+    thread: FallbackThread,
+    /// Gets a message when the fallback server accepts no more connections.
     has_stepped_aside: mpsc::Receiver<()>,
 }
 
-/// The thread of the standby server. Dropping it ends the thread and waits for that, since it shares the port.
-pub(super) struct StandbyThread {
+/// The thread of the fallback server. Dropping it ends the thread and waits for that, since it shares the port.
+pub(super) struct FallbackThread {
     started: Option<watch::Sender<bool>>,
     thread: Option<JoinHandle<Result<()>>>,
 }
@@ -36,12 +36,12 @@ impl Port {
     pub(super) fn take(start: &mut Startup<'_>) -> Result<Port> {
         let (listener, fix) = (bind(start)?, fix_ports::bind(start)?);
         start.open_tls()?;
-        let standby = Arc::new(Standby::new(start.config.local.gateway.clone()));
+        let fallback = Arc::new(Fallback::new(start.config.local.gateway.clone()));
         let (server, shared) =
-            (Arc::clone(&standby), listener.try_clone().context("cannot share the port")?);
+            (Arc::clone(&fallback), listener.try_clone().context("cannot share the port")?);
         let ((started, mut has_started), (step_aside, has_stepped_aside)) =
             (watch::channel(false), mpsc::channel());
-        let thread = spawn("standby", move || {
+        let thread = spawn("fallback", move || {
             runtime()?.block_on(async {
                 server
                     .serve_start(TcpListener::from_std(shared.try_clone()?)?, has_started.clone())
@@ -54,22 +54,22 @@ impl Port {
                 }
             })
         })?;
-        let thread = StandbyThread { started: Some(started), thread: Some(thread) };
-        Ok(Port { listener, fix, standby, thread, has_stepped_aside })
+        let thread = FallbackThread { started: Some(started), thread: Some(thread) };
+        Ok(Port { listener, fix, fallback, thread, has_stepped_aside })
     }
 
     /// The node runs: `/readyz` and the admin routes about the cluster show its state from now on.
     pub(super) fn set_host(&self, options: Options, host: &Arc<Host>) {
-        self.standby.set_host(options, Arc::clone(host));
+        self.fallback.set_host(options, Arc::clone(host));
     }
 
     pub(super) fn address(&self) -> Result<std::net::SocketAddr> {
         Ok(self.listener.local_addr()?)
     }
 
-    /// Hands the port over to the gateway. The standby thread responds again whenever the disk blocks the
+    /// Hands the port over to the gateway. The fallback thread responds again whenever the disk blocks the
     /// gateway.
-    pub(super) fn open(self) -> Result<(std::net::TcpListener, StandbyThread)> {
+    pub(super) fn open(self) -> Result<(std::net::TcpListener, FallbackThread)> {
         let Port { listener, mut thread, has_stepped_aside, .. } = self;
         thread.started.iter().for_each(|started| _ = started.send_replace(true));
         if has_stepped_aside.recv().is_err() {
@@ -82,16 +82,16 @@ impl Port {
 /// Runs a step of start-up that may take long. `/readyz` shows it, if there is a port.
 pub(super) fn during<T>(port: Option<&Port>, step: &'static str, run: impl FnOnce() -> T) -> T {
     match port {
-        Some(port) => port.standby.during(step, run),
+        Some(port) => port.fallback.during(step, run),
         None => run(),
     }
 }
 
-impl Drop for StandbyThread {
+impl Drop for FallbackThread {
     fn drop(&mut self) {
         drop(self.started.take());
         if let Some(Err(error)) = self.thread.take().map(joined) {
-            error!("the standby server has failed: {error:#}");
+            error!("the fallback server has failed: {error:#}");
         }
     }
 }

@@ -9,12 +9,12 @@ mod admin;
 mod apis;
 mod connections;
 pub mod description;
+pub mod fallback;
 pub mod generated_markets;
 mod metrics;
 mod readiness;
 pub mod server;
 mod sse;
-pub mod standby;
 mod tasks;
 mod web_ui;
 

@@ -32,7 +32,7 @@ const UNWATCHED_BATCH_INTERVAL: Duration = Duration::from_millis(5);
 pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLogError {
     let thread = &gateway.order_threads[index];
     loop {
-        // The first thread accepts the connections, so the standby server watches it.
+        // The first thread accepts the connections, so the fallback server watches it.
         if index == 0 {
             gateway.host.heartbeat.fetch_add(1, Ordering::Relaxed);
         }

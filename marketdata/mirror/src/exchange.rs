@@ -69,7 +69,7 @@ pub(crate) struct ExchangeState {
     /// The last join of the leader's slot, until it is handled. Our commands from before it are void.
     pub(crate) leader_join: Option<Origin>,
     /// Another node updates the mirrors.
-    pub(crate) is_standby: bool,
+    pub(crate) is_passive: bool,
     /// The kind of the current command.
     pub(crate) command_kind: u16,
     pub(crate) mirrors: Vec<Mirror>,
@@ -109,7 +109,7 @@ impl ExchangeState {
                 let Some(listing) = listing(change.instrument) else { return };
                 let mut gauge = lock(&self.status.gauges[listing]);
                 gauge.book_changed(change);
-                if self.is_standby && self.command_kind == UpdateMirror::KIND {
+                if self.is_passive && self.command_kind == UpdateMirror::KIND {
                     gauge.updated_elsewhere();
                 }
                 self.touched.extend((!is_own).then_some(listing));
@@ -139,7 +139,7 @@ impl ExchangeState {
             Event::GatewayAdmitted(it) if it.slot == LEADER_SLOT => {
                 let origin =
                     Origin { node: it.node, slot: it.slot, incarnation: it.incarnation, number: 0 };
-                (self.leader_join, self.is_standby) = (Some(origin), true);
+                (self.leader_join, self.is_passive) = (Some(origin), true);
             }
             _ if is_own => {}
             Event::ContractDefined(it) => {
@@ -166,7 +166,7 @@ impl ExchangeState {
                 self.mirrors[listing].position.set_logged(set.position);
             }
             Event::RulesSet(it) => self.rules = it.rules,
-            Event::ContractPricesSet(it) if self.is_standby => self
+            Event::ContractPricesSet(it) if self.is_passive => self
                 .contracts
                 .get_mut(&it.instrument)
                 .into_iter()
@@ -227,7 +227,7 @@ impl ExchangeState {
         match event {
             // A command was lost between the nodes. A new join starts over.
             Event::CommandRefused(it) if it.reason == RejectReason::NumberGap => {
-                self.is_standby = true
+                self.is_passive = true
             }
             Event::CommandRefused(it) if command.kind == DefineInstrument::KIND => {
                 warn!("a venue's new rules were not applied: {}", it.reason.as_str())

@@ -96,7 +96,7 @@ impl Mirrors {
             status,
             rules: 0,
             leader_join: None,
-            is_standby: slot.origin().slot == LEADER_SLOT,
+            is_passive: slot.origin().slot == LEADER_SLOT,
             command_kind: 0,
             listings: BTreeMap::new(),
             contracts: BTreeMap::new(),
@@ -277,7 +277,7 @@ impl Mirrors {
     }
 
     pub(crate) fn is_interrupted(&self) -> bool {
-        self.is_interrupted || self.exchange.is_standby
+        self.is_interrupted || self.exchange.is_passive
     }
 
     /// Whether the prices or marks of an update of a synthetic book may make a local order act.
@@ -457,15 +457,15 @@ impl Mirrors {
         let exchange = &mut self.exchange;
         let may_mirror = leads && exchange.rules >= RULES_LEADER_SLOT;
         let join = exchange.leader_join.take().filter(|it| it.node == self.slot.origin().node);
-        exchange.is_standby |= !may_mirror;
+        exchange.is_passive |= !may_mirror;
         if let Some(join) = join.filter(|_| may_mirror) {
             self.slot.adopt(join.incarnation);
-            (exchange.is_standby, exchange.completed) = (false, self.sent);
+            (exchange.is_passive, exchange.completed) = (false, self.sent);
             exchange.in_flight.clear();
             exchange.incomplete.extend(0..exchange.mirrors.len());
             exchange.mirrors.iter_mut().for_each(|it| it.is_halted = false);
         }
-        may_mirror && exchange.is_standby
+        may_mirror && exchange.is_passive
     }
 
     pub(crate) fn request_leader_slot(&mut self) {
@@ -510,7 +510,7 @@ impl Mirrors {
     }
 
     pub(crate) fn send(&mut self, command: Command) -> Result<()> {
-        if self.exchange.is_standby {
+        if self.exchange.is_passive {
             return Ok(());
         }
         self.status().set_awaiting(true);
@@ -563,7 +563,7 @@ impl Mirrors {
     pub(crate) fn poll(&mut self) -> Result<bool> {
         let (origin, exchange) = (self.slot.origin(), &mut self.exchange);
         self.slot.poll(|seen| {
-            let is_own = Slot::is_own(&origin, &seen) && !exchange.is_standby;
+            let is_own = Slot::is_own(&origin, &seen) && !exchange.is_passive;
             exchange.handle_event(seen.event, is_own && seen.command.kind != Tick::KIND);
             if is_own {
                 exchange.handle_own_event(seen.event, seen.command);
@@ -573,7 +573,7 @@ impl Mirrors {
         exchange.compare_touched();
         let is_done =
             exchange.completed == self.sent && exchange.status.served() >= exchange.sequence;
-        exchange.status.set_awaiting(!is_done && !exchange.is_standby);
+        exchange.status.set_awaiting(!is_done && !exchange.is_passive);
         Ok(is_done)
     }
 }

@@ -29,7 +29,7 @@ pub(super) fn state_of(host: &Host) -> Result<ClusterState, ApiError> {
 }
 
 /// `GET cluster` while the gateway does not serve.
-pub(super) fn on_standby(host: &Host) -> AdminResult {
+pub(super) fn on_fallback(host: &Host) -> AdminResult {
     let state = state_of(host)?;
     Ok(object(|json| write_state(&state, json)))
 }

@@ -53,7 +53,7 @@ pub(crate) async fn handle(gateway: &Arc<Gateway>, peer: &Peer, request: Request
 }
 
 /// Handles one request while the gateway does not serve. Only the routes that need no views work.
-pub(crate) async fn handle_on_standby(
+pub(crate) async fn handle_on_fallback(
     options: &Options,
     host: &Host,
     peer: &Peer,
@@ -109,7 +109,7 @@ async fn dispatch(
     match (parts.method.as_str(), &path[..], gateway) {
         ("POST", ["cluster", "skip"], _) => repairs::skip(host, &body).await,
         ("POST", ["cluster", "recover"], _) => repairs::recover(host, &body).await,
-        ("GET", ["cluster"], None) => cluster::on_standby(host),
+        ("GET", ["cluster"], None) => cluster::on_fallback(host),
         (.., None) => {
             Err(ApiError::new(-1016, "The exchange does not serve: see /readyz.").with_status(503))
         }

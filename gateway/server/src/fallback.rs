@@ -31,11 +31,11 @@ const DRAIN_POLL: Duration = Duration::from_millis(10);
 
 const RECOVERING: &str = "starting: the logs are checked and the views are rebuilt";
 
-/// The state of the standby server, which the start-up code updates.
-pub struct Standby(Mutex<StandbyState>);
+/// The state of the fallback server, which the start-up code updates.
+pub struct Fallback(Mutex<FallbackState>);
 
 #[derive(Clone)]
-struct StandbyState {
+struct FallbackState {
     options: Options,
     /// `None` if the node is not running yet.
     host: Option<Arc<Host>>,
@@ -43,9 +43,9 @@ struct StandbyState {
     step: Option<&'static str>,
 }
 
-impl Standby {
-    pub fn new(options: Options) -> Standby {
-        Standby(Mutex::new(StandbyState { options, host: None, step: Some(RECOVERING) }))
+impl Fallback {
+    pub fn new(options: Options) -> Fallback {
+        Fallback(Mutex::new(FallbackState { options, host: None, step: Some(RECOVERING) }))
     }
 
     /// Runs a start-up step that may take long, and shows it in `/readyz` meanwhile.
@@ -62,7 +62,7 @@ impl Standby {
         (known.options, known.host) = (options, Some(host));
     }
 
-    fn known(&self) -> MutexGuard<'_, StandbyState> {
+    fn known(&self) -> MutexGuard<'_, FallbackState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -110,7 +110,7 @@ impl Standby {
             .route("/readyz", get(not_ready))
             .route("/admin/v1/cluster", any(cluster_route))
             .route("/admin/v1/cluster/{action}", any(cluster_route))
-            .fallback(|State(standby): Shared| async move { standby.unavailable() })
+            .fallback(|State(fallback): Shared| async move { fallback.unavailable() })
             .with_state(Arc::clone(self));
         let port = Port::new(listener, &self.known().options, &Arc::default(), Threads::current());
         let drain_watch = port.drain_watch();
@@ -130,21 +130,21 @@ impl Standby {
     }
 }
 
-type Shared = State<Arc<Standby>>;
+type Shared = State<Arc<Fallback>>;
 
-async fn not_ready(State(standby): Shared) -> Response {
-    let StandbyState { host, step, .. } = standby.known().clone();
-    readiness::on_standby(host.as_deref(), step)
+async fn not_ready(State(fallback): Shared) -> Response {
+    let FallbackState { host, step, .. } = fallback.known().clone();
+    readiness::on_fallback(host.as_deref(), step)
 }
 
 async fn cluster_route(
-    State(standby): Shared,
+    State(fallback): Shared,
     ConnectInfo(peer): ConnectInfo<Peer>,
     request: Request,
 ) -> Response {
-    let known = standby.known().clone();
+    let known = fallback.known().clone();
     match &known.host {
-        Some(host) => admin::handle_on_standby(&known.options, host, &peer, request).await,
-        None => standby.unavailable(),
+        Some(host) => admin::handle_on_fallback(&known.options, host, &peer, request).await,
+        None => fallback.unavailable(),
     }
 }
