@@ -19,6 +19,7 @@ use core::hint::cold_path;
 use protocol::command::{
     AccountName, CancelOrder, ClientOrderId, Genesis, NewOrder, ReplaceOrder, Tick,
 };
+use protocol::epoch::Epochs;
 use protocol::event::*;
 use protocol::fix_session::is_fix_connection;
 use protocol::futures::{
@@ -29,7 +30,7 @@ use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 14;
+pub const RULES_VERSION: u32 = 15;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -117,6 +118,7 @@ pub struct Engine {
     pub(crate) sequence: Sequence,
     pub(crate) now: Stamp,
     pub(crate) gateways: Gateways,
+    pub(crate) epochs: Epochs,
     pub(crate) fix_connections: FixConnections,
     pub(crate) venue: Venue,
     pub(crate) ledger: Ledger,
@@ -290,7 +292,7 @@ impl Engine {
             out.emit(CommandRefused { part: CommandPart::Whole, reason });
         }
         out.append(CommandAnswered { sequence: self.sequence });
-        let is_tick = header.kind == Tick::KIND && result.is_ok();
+        let is_tick = header.kind == Tick::KIND && result.is_ok() && !self.is_fenced();
         if is_tick {
             self.closed_client_ids.pass_time(self.now);
             self.pass_time(out);
@@ -358,6 +360,10 @@ impl Engine {
                 return Some(Err(RejectReason::NumberGap));
             }
             slot.last_number = origin.number;
+            if self.epochs.fence.is_some() {
+                cold_path();
+                return Some(Err(RejectReason::Fenced));
+            }
             if is_fix_connection(*session) {
                 cold_path();
                 let needs_logon = self.rules >= RULES_FIX && !header.is_logon;
@@ -389,6 +395,7 @@ impl Engine {
             | Command::NewContractOrder(_) => {
                 unreachable!("apply runs these itself")
             }
+            Command::Tick(_) if self.is_fenced() => Ok(()),
             Command::Tick(_) => {
                 self.advance_mirror_time(out);
                 Ok(())
@@ -465,6 +472,8 @@ impl Engine {
             Command::DeleveragePosition(command) => self.deleverage_position(command, out),
             Command::RestorePosition(restore) => self.restore_position(restore, out),
             Command::SkipOrderIds(skip) => self.skip_order_ids(skip.next, out),
+            Command::Fence(fence) => self.fence(fence, out),
+            Command::Promote(promote) => self.promote(promote, out),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::MoveClock(moved) => {
@@ -501,7 +510,9 @@ impl Engine {
         out.emit(GatewayAdmitted { node, slot, incarnation, nonce: joined.nonce });
         if slot == rules::LEADER_SLOT && self.rules >= rules::RULES_LEADER_SLOT {
             self.gateways.end_other_incarnations(node, slot);
-            self.withdraw_all_mirrors(out);
+            if !self.is_fenced() {
+                self.withdraw_all_mirrors(out);
+            }
         }
         Ok(())
     }

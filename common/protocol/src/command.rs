@@ -1,6 +1,7 @@
 //! Commands: the requests that the engine executes. They carry every input that `apply` uses.
 
 pub use crate::envelope::{Envelope, Origin};
+use crate::epoch::{Fence, Promote};
 use crate::fix_session::UpdateFixSession;
 use crate::futures::commands::*;
 use crate::ids::*;
@@ -654,6 +655,8 @@ record_sum! {
         SetPriceModel in boxed,
         DefineAsset,
         SetSourcePosition,
+        Fence,
+        Promote,
     }
 }
 
@@ -696,7 +699,8 @@ envelope_accessors! {
     PlayTrades SkipTradeIds ModifyOrder UpdateFixSession DefineContract SetContractPrices
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
-    DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition;
+    DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition
+    Fence Promote;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
 }
 
@@ -710,6 +714,8 @@ impl Command {
                 | Command::Tick(_)
                 | Command::GatewayJoined(_)
                 | Command::SkipCommand(_)
+                | Command::Fence(_)
+                | Command::Promote(_)
         )
     }
 }

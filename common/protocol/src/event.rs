@@ -2,6 +2,7 @@
 //! reimplement a rule or keep a counter. docs/internals/rules.md lists the events of each command in order.
 
 use crate::command::*;
+use crate::epoch::{Fenced, Promoted};
 use crate::fix_session::FixSessionUpdated;
 use crate::futures::events::*;
 use crate::ids::*;
@@ -650,6 +651,8 @@ record_sum! {
         OrderIdsSkipped,
         PriceModelSet in boxed,
         SourcePositionSet,
+        Fenced,
+        Promoted,
     }
 }
 

@@ -14,6 +14,7 @@ pub mod command;
 mod command_class;
 pub mod date;
 mod envelope;
+pub mod epoch;
 pub mod event;
 pub mod feed;
 pub mod fix_session;

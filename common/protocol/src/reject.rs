@@ -129,5 +129,7 @@ words! {
         + BestPriceBeyondMarkLimit = "the best opposite price is too far from the mark price",
         + NoMatchingLevel = "the book has no level to take the price from",
         + NotReduceOnly = "the order is not reduce-only",
+        // Version 15 (docs/internals/rules-venue.md §34).
+        + Fenced = "the exchange is fenced, because another site has taken over",
     }
 }

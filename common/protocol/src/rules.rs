@@ -45,6 +45,9 @@ pub const RULES_SOURCE_POSITION: u32 = 13;
 /// (docs/internals/rules-venue.md §18).
 pub const RULES_NO_TOUCH_FILLS: u32 = 14;
 
+/// From this version on, an exchange can be fenced and promoted (docs/internals/rules-venue.md §34).
+pub const RULES_EPOCHS: u32 = 15;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

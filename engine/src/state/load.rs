@@ -136,6 +136,11 @@ impl Engine {
             let GatewaySlotState { node, slot, incarnation, last_number } = view.decode()?;
             *self.gateways.get_or_add(node, slot) =
                 GatewaySlot { node, slot, incarnation, last_number, ..GatewaySlot::default() };
+        } else if view.is::<epoch::Promoted>() {
+            self.epochs.promotions.push(view.decode()?);
+            return Ok((self.epochs.promotions.len() <= epoch::PROMOTIONS_MAX).then_some(()));
+        } else if view.is::<epoch::Fenced>() {
+            self.epochs.fence = Some(view.decode()?);
         } else if view.is::<KeysSeenState>() {
             let KeysSeenState { node, slot, sequence } = view.decode()?;
             return Ok(self.gateways.get_mut(node, slot).map(|held| held.keys_seen = sequence));

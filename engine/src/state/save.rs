@@ -33,6 +33,8 @@ impl Engine {
     /// Like `save`. Calls `take` after each order, which may drain the buffer.
     pub(crate) fn save_in_pieces(&self, out: &mut Vec<u8>, take: &mut dyn FnMut(&mut Vec<u8>)) {
         self.save_header(out);
+        self.epochs.promotions.iter().for_each(|promoted| encode(promoted, out));
+        self.epochs.fence.iter().for_each(|fenced| encode(fenced, out));
         self.save_venue(out);
         self.fix_connections.all.values().for_each(|connection| encode(connection, out));
         self.ledger.sorted().iter().for_each(|entry| save_balance(entry, out));

@@ -1,6 +1,6 @@
 //! The snapshot format of the state, and its hash. The format is canonical: equal states have equal bytes.
 //!
-//! A snapshot consists of records in this order: header, gateway slots, assets, instruments (each with its
+//! A snapshot consists of records in this order: header, promotions, fence, gateway slots, assets, instruments (each with its
 //! per-minute totals, trading rules, calendar, buckets, synthetic history, price model, delisting and auction), accounts
 //! (each with its choice to pay in BNB), mirrors, keys, rate limits,
 //! risk limits, kill switches, transfers, key changes, the recorded configuration, FIX connections,
@@ -356,6 +356,8 @@ impl Engine {
         RecordLayout::of::<futures::ContractOptionsSet>(),
         RecordLayout::of::<price_model::PriceModelSet>(),
         RecordLayout::of::<mirror::SourcePositionSet>(),
+        RecordLayout::of::<epoch::Promoted>(),
+        RecordLayout::of::<epoch::Fenced>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -371,6 +373,7 @@ impl Engine {
         const RULES_9_KINDS: usize = 43;
         const RULES_11_KINDS: usize = 44;
         const RULES_12_KINDS: usize = 45;
+        const RULES_13_KINDS: usize = 46;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
@@ -381,6 +384,9 @@ impl Engine {
             rules::RULES_RECORDED_VOLUME | rules::RULES_LEADER_SLOT => schemas()[RULES_9_KINDS - 1],
             rules::RULES_STRICT_FUTURES => schemas()[RULES_11_KINDS - 1],
             rules::RULES_PRICE_MODELS => schemas()[RULES_12_KINDS - 1],
+            rules::RULES_SOURCE_POSITION | rules::RULES_NO_TOUCH_FILLS => {
+                schemas()[RULES_13_KINDS - 1]
+            }
             _ => Engine::STATE_SCHEMA,
         }
     }

@@ -172,6 +172,8 @@ impl Engine {
             .chain((connections.len() > 0).then(|| connections.hash()))
             .chain(Some(self.futures.algos_accepted).filter(|count| *count > 0))
             .chain(self.futures.due.iter().take(TRIGGERED_MAX).map(|algo| algo.0))
+            .chain(self.epochs.promotions.last().map(|promoted| promoted.epoch))
+            .chain(self.epochs.fence.map(|fenced| fenced.successor))
             .fold(base, |hash, word| mix(hash, word, 0))
     }
 }

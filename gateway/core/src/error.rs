@@ -82,6 +82,9 @@ impl ApiError {
                 "The command expired in flight and was not executed: send it again.",
             );
         }
+        if reason == RejectReason::Fenced {
+            return ApiError::fenced();
+        }
         let status = match reason {
             RejectReason::UnknownAccount
             | RejectReason::UnknownInstrument
@@ -185,6 +188,13 @@ impl ApiError {
         ApiError::new(
             -1008,
             "This node is cut off from its cluster: use another node, or try again.",
+        )
+    }
+
+    pub fn fenced() -> ApiError {
+        ApiError::new(
+            -1008,
+            "This exchange is fenced, because another site has taken over: connect to that.",
         )
     }
 

@@ -193,7 +193,11 @@ impl Connection {
         let response = match result {
             Ok(closed_orders) => request.executed(closed_orders, self.id),
             Err(rejection) => match rejection.reason {
-                Some(RejectReason::NotLoggedOn | RejectReason::StaleIncarnation) => {
+                Some(
+                    RejectReason::NotLoggedOn
+                    | RejectReason::StaleIncarnation
+                    | RejectReason::Fenced,
+                ) => {
                     return self.close();
                 }
                 // REST rejects a mass cancel that finds no order.

@@ -317,9 +317,9 @@ impl Store {
 
     /// Counts the message that caused a connection's command as received.
     fn end_command(&mut self, command: &CommandBegan, state: &CommandState) {
-        use RejectReason::{NotLoggedOn, NumberGap, StaleIncarnation};
+        use RejectReason::{Fenced, NotLoggedOn, NumberGap, StaleIncarnation};
         // These commands were not executed. An update that was has counted its number already.
-        if matches!(state.rejected, Some(NumberGap | StaleIncarnation | NotLoggedOn))
+        if matches!(state.rejected, Some(NumberGap | StaleIncarnation | NotLoggedOn | Fenced))
             || command.kind == UpdateFixSession::KIND
         {
             return;

@@ -135,6 +135,10 @@ impl Depth {
         }
     }
 
+    pub(crate) fn skip_update_ids(&mut self, gap: u64) {
+        self.last_update.0 = self.last_update.0.saturating_add(gap);
+    }
+
     /// Restores the state other than the levels from a snapshot.
     pub(crate) fn restore(&mut self, last_update: UpdateId) {
         self.last_update = last_update;

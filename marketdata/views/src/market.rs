@@ -149,6 +149,11 @@ impl Market {
                     instrument.depth.set_synthetic(set);
                 }
             }
+            Event::Promoted(promoted) => {
+                for instrument in &mut self.instruments {
+                    instrument.depth.skip_update_ids(promoted.id_gap);
+                }
+            }
             Event::AssetDefined(defined) => {
                 self.define_asset(defined);
             }

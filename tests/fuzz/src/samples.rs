@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use engine::Engine;
+use protocol::epoch::{Fence, Fenced, Promote, Promoted, PromotionCause};
 use protocol::mirror::*;
 use protocol::synthetic::*;
 use protocol::*;
@@ -44,9 +45,28 @@ fn collect() -> Samples {
         }
     }
     let mirrors = of_mirrors();
+    let epochs = of_epochs();
     Samples {
-        commands: commands.into_values().chain(mirrors.commands).collect(),
-        events: events.into_values().chain(mirrors.events).collect(),
+        commands: commands.into_values().chain(mirrors.commands).chain(epochs.commands).collect(),
+        events: events.into_values().chain(mirrors.events).chain(epochs.events).collect(),
+    }
+}
+
+/// A random log has neither a fence nor a promotion.
+fn of_epochs() -> Samples {
+    let envelope = Envelope::INTERNAL;
+    let sequence = Sequence(7);
+    let complete_until = Stamp(1);
+    let cause = PromotionCause::Forced;
+    Samples {
+        commands: vec![
+            Fence { envelope, epoch: 0, successor: 5 }.into(),
+            Promote { envelope, epoch: 5, cause, complete_until }.into(),
+        ],
+        events: vec![
+            Fenced { sequence, successor: 5 }.into(),
+            Promoted { sequence, epoch: 5, complete_until, id_gap: 0 }.into(),
+        ],
     }
 }
 

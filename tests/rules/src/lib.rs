@@ -5,6 +5,8 @@
 #[cfg(test)]
 mod document;
 #[cfg(test)]
+mod epochs;
+#[cfg(test)]
 mod fix;
 #[cfg(test)]
 mod futures;

@@ -9,6 +9,7 @@ mod cancel;
 mod checks;
 mod client_ids;
 mod discount;
+mod epochs;
 mod filters;
 mod fix;
 mod futures;
@@ -42,6 +43,9 @@ pub struct Model {
     /// The time of the last tick, if there was one.
     last_tick: Option<u64>,
     slots: BTreeMap<(u8, u8), Slot>,
+    /// The epochs that promotions have begun, and the one for which the exchange is fenced. (§34)
+    epochs: Vec<u64>,
+    fenced_for: Option<u64>,
     fix_connections: Vec<FixConnection>,
     /// In these lists, an entry's id is its index plus 1.
     assets: Vec<AssetName>,
@@ -279,7 +283,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=14;
+const RULES: std::ops::RangeInclusive<u32> = 2..=15;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -305,6 +309,9 @@ impl Model {
         let checked = match self.check_envelope(command) {
             EnvelopeCheck::Repeated => return Vec::new(),
             EnvelopeCheck::Rejected(reason) => Err(reason),
+            EnvelopeCheck::Passed if command.is_numbered() && self.fenced_for.is_some() => {
+                Err(RejectReason::Fenced)
+            }
             EnvelopeCheck::Passed if self.lacks_logon(command) => Err(RejectReason::NotLoggedOn),
             EnvelopeCheck::Passed if expires && stamp > deadline => {
                 Err(RejectReason::DeadlinePassed)
@@ -318,7 +325,8 @@ impl Model {
             self.emit(CommandRefused { part: CommandPart::Whole, reason });
         }
         self.emit(CommandAnswered { sequence });
-        let ticks = matches!(command, Command::Tick(_)) && checked.is_ok();
+        let ticks =
+            matches!(command, Command::Tick(_)) && checked.is_ok() && self.fenced_for.is_none();
         if ticks {
             self.tick();
         }
@@ -408,6 +416,8 @@ impl Model {
             Command::SetSyntheticHistory(command) => self.set_synthetic_history(command),
             Command::SetPriceModel(command) => self.set_price_model(command),
             Command::DefineAsset(command) => self.define_asset(command),
+            Command::Fence(command) => self.fence(command),
+            Command::Promote(command) => self.promote(command),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::SetMirror(_)

@@ -173,8 +173,12 @@ mod random_markets {
             kinds.dedup();
         }
         // Defining 65,536 instruments takes too long here, and a book with exactly that little liquidity is
-        // rare. The story quote_lots covers the latter.
-        let rare = [RejectReason::TooManyDefinitions, RejectReason::LiquidityBelowMarketLotSize];
+        // rare. The story quote_lots covers the latter. Fences have their own random test.
+        let rare = [
+            RejectReason::TooManyDefinitions,
+            RejectReason::LiquidityBelowMarketLotSize,
+            RejectReason::Fenced,
+        ];
         let missing: Vec<_> = RejectReason::ALL
             .iter()
             .filter(|reason| !rare.contains(reason) && !crate::futures::is_of_futures(**reason))

@@ -24,6 +24,7 @@
 //! bnb_burn alice on|off            delist BTCUSDT now | never | at NANOSECONDS
 //! history BTCUSDT seed 7 price 100 tick 0.01 step 0.001 volume 20
 //! tick    join    genesis    time +60s    time 09:30:00    time 2026-01-31 09:30:00
+//! fence epoch 0 for 5    promote switchover epoch 5 until 0    promote forced epoch 6 until 0
 //! record 0101…: a command as the log has it, in hexadecimal digits
 //! ```
 //! The symbol follows the verb (`alice buy BTCUSDT 5`) and defaults to the first instrument. `account:3` and
@@ -245,6 +246,16 @@ impl StoryParser {
                 SkipCommand { envelope, sequence: Sequence(next_number(words)?) }.into()
             }
             "skipped" if words.take("command") => SkippedCommand { envelope }.into(),
+            "fence" if words.take("epoch") => {
+                let epoch = next_number(words)?;
+                epoch::Fence { envelope, epoch, successor: key_number(words, "for", 1)? }.into()
+            }
+            "promote" if let Some(cause) = epoch::PromotionCause::parse(words.peek()) => {
+                words.next("a cause")?;
+                let epoch = key_number(words, "epoch", 1)?;
+                let complete_until = Stamp(key_number(words, "until", 0)?);
+                epoch::Promote { envelope, epoch, cause, complete_until }.into()
+            }
             "tick" => Tick { envelope }.into(),
             "join" => GatewayJoined { envelope, nonce: key_number(words, "nonce", 1)? }.into(),
             "instrument" => {

@@ -53,6 +53,13 @@ impl CommandFormatter<'_> {
             }
             Command::AcknowledgeKeys(it) => write!(out, "keys seen {}", it.sequence),
             Command::SkipCommand(it) => write!(out, "skip command {}", it.sequence),
+            Command::Fence(fence) => {
+                write!(out, "fence epoch {} for {}", fence.epoch, fence.successor)
+            }
+            Command::Promote(promote) => {
+                write!(out, "promote {} epoch {}", promote.cause, promote.epoch)?;
+                write!(out, " until {}", promote.complete_until)
+            }
             Command::SkippedCommand(_) => write!(out, "skipped command"),
             Command::SetBnbBurn(it) => {
                 write!(out, "bnb_burn {} {}", self.named(&it.account), on_or_off(it.is_enabled))

@@ -135,6 +135,10 @@ impl Story {
 
     fn write_venue_event(&mut self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
+            Event::Fenced(fenced) => write!(out, "fenced for epoch {}", fenced.successor),
+            Event::Promoted(promoted) => {
+                write!(out, "epoch {} begins, ids skip {}", promoted.epoch, promoted.id_gap)
+            }
             Event::RulesSet(it) => write!(out, "rules {} stand", it.rules),
             Event::AssetDefined(it) => {
                 self.names.assets.insert(it.asset, it.name.as_str().to_owned());

@@ -35,6 +35,7 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             -1008,
             "An API key of this account has just changed. The request was not executed: send it again.",
         ),
+        R::Fenced => ApiError::fenced(),
         R::Skipped => ApiError::new(-1000, "An operator has skipped this request."),
         R::UnknownInstrument => ApiError::symbol(),
         R::UnknownAccount => ApiError::key(),

@@ -41,6 +41,8 @@ pub fn set_up(
         admin.poll(|seen| {
             match seen.event {
                 Event::CommandBegan(_) => reason = None,
+                // A fenced exchange starts unchanged. The next start after a promotion applies the changes.
+                Event::CommandRefused(it) if it.reason == RejectReason::Fenced => {}
                 Event::CommandRefused(it) if !is_already_applied(it.reason) => {
                     reason = Some(it.reason)
                 }

@@ -189,6 +189,7 @@ use RejectReason::*;
 const ENVELOPE: &[Check] = &[
     always("gateway", &[StaleIncarnation]),
     always("number", &[NumberGap]),
+    only("fence", &[Fenced], |_| false),
     only("FIX logon", &[NotLoggedOn], |it| it.is_of_fix_session),
     always("deadline", &[DeadlinePassed]),
 ];

@@ -262,6 +262,10 @@ impl Exchange {
                     }
                 }
                 Event::OrderIdsSkipped(skipped) => self.last_order = OrderId(skipped.next.0 - 1),
+                Event::Promoted(promoted) => {
+                    self.last_order.0 += promoted.id_gap;
+                    self.last_list.0 += promoted.id_gap;
+                }
                 Event::OrderAccepted(accepted) => self.accept(accepted.order),
                 Event::OrderAcceptedWithTerms(accepted) => self.accept(accepted.order),
                 Event::OrderListAccepted(accepted) => {
@@ -434,11 +438,24 @@ impl Exchange {
                 };
                 UpdateFixSession { envelope, update }.into()
             }
-            191..200 => Tick { envelope }.into(),
+            191 => self.fence_or_promotion(choices),
+            192..200 => Tick { envelope }.into(),
             other => self.venue_command(other, choices),
         };
         self.address(&mut command, choices);
         command
+    }
+
+    /// Mostly a promotion, because little else can happen behind a fence.
+    fn fence_or_promotion(&self, choices: &mut Choices<'_>) -> Command {
+        let envelope = Envelope::INTERNAL;
+        let next = u64::from(choices.byte() % 4);
+        if choices.byte() < 64 {
+            let epoch = self.engine.epochs().current();
+            return epoch::Fence { envelope, epoch, successor: next }.into();
+        }
+        let cause = choices.pick(epoch::PromotionCause::ALL);
+        epoch::Promote { envelope, epoch: next, cause, complete_until: self.now }.into()
     }
 
     /// Fills in the envelope: usually with a slot's next number, sometimes with another one, sometimes expired.
