@@ -88,16 +88,19 @@ pub(super) fn has_order(record: &[Entry]) -> bool {
 /// Whether the bot has placed no order, or has only entered once. Time and a moving market may then show more.
 pub(super) fn has_shown_little(record: &[Entry]) -> bool {
     let first = orders(record).next().map_or(0, |(time, _)| time);
-    exit_time(record).is_none() && orders(record).all(|(time, _)| time <= first + TIMING_NOISE)
+    let is_part_of_entry =
+        |(time, request): (Millis, &Request)| time <= first + TIMING_NOISE || is_stop(request);
+    exit_time(record).is_none() && orders(record).all(is_part_of_entry)
+}
+
+fn is_stop(request: &Request) -> bool {
+    request.param("type").unwrap_or("").to_uppercase().contains("STOP")
 }
 
 /// The time of the first order on the other side than the bot's first one. A stop does not count, because it only
 /// protects the position until the exit.
 pub(super) fn exit_time(record: &[Entry]) -> Option<Millis> {
     let entry_is_buy = orders(record).find_map(|(_, request)| request.is_buy())?;
-    let is_exit = |request: &Request| {
-        let kind = request.param("type").unwrap_or("").to_uppercase();
-        request.is_buy() == Some(!entry_is_buy) && !kind.contains("STOP")
-    };
+    let is_exit = |request: &Request| request.is_buy() == Some(!entry_is_buy) && !is_stop(request);
     orders(record).find(|(_, request)| is_exit(request)).map(|(time, _)| time)
 }
