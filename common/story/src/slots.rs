@@ -78,7 +78,10 @@ impl SlotTracker {
         let held = *self.held.get(&(node, slot)).unwrap_or(&new);
         match (numbering, command) {
             (Numbering::Exact { incarnation, number }, _) => Origin { incarnation, number, ..new },
-            (_, Command::Genesis(_) | Command::Tick(_)) => Origin::default(),
+            (
+                _,
+                Command::Genesis(_) | Command::Tick(_) | Command::Fence(_) | Command::Promote(_),
+            ) => Origin::default(),
             (_, Command::GatewayJoined(_)) => new,
             (Numbering::Next, _) => Origin { number: held.number + 1, ..held },
             (Numbering::Again, _) => held,

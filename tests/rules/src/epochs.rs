@@ -15,8 +15,8 @@ fn fence_or_promotion(pair: &Pair, random: &mut Random, now: Stamp) -> Command {
     let envelope = Envelope::INTERNAL;
     let epochs = pair.engine.epochs();
     let known = [epochs.current(), epochs.fence.map_or(0, |fence| fence.successor)];
-    let next = if random.one_in(2) { random.pick(&known) } else { random.number() };
-    if random.one_in(2) {
+    let next = if random.chance(1, 2) { random.pick(&known) } else { random.number() };
+    if random.chance(1, 2) {
         return Fence { envelope, epoch: random.pick(&known), successor: random.number() }.into();
     }
     let cause = random.pick(PromotionCause::ALL);
@@ -53,7 +53,7 @@ fn engine_and_model_agree_and_nothing_changes_behind_a_fence() {
             let mut events =
                 pair.apply(stamp, &command).unwrap_or_else(|differ| panic!("{differ}"));
             assert!(!is_fenced || events.iter().all(is_allowed_behind_a_fence), "{events:?}");
-            if step > FIRST_STEP && random.one_in(if is_fenced { 5 } else { 100 }) {
+            if step > FIRST_STEP && random.chance(1, if is_fenced { 5 } else { 100 }) {
                 let command = fence_or_promotion(&pair, &mut random, stamp);
                 events.extend(
                     pair.apply(stamp, &command).unwrap_or_else(|differ| panic!("{differ}")),

@@ -17,7 +17,7 @@ impl Model {
             return Err(RejectReason::InvalidDefinition);
         }
         let it = &mut self.instruments[at];
-        if it.has_history || it.price_model.is_some() || it.trades > 0 {
+        if it.has_history || it.price_model.is_some() || it.last_trade.is_some() {
             return Err(RejectReason::AlreadyDefined);
         }
         it.has_history = true;
@@ -49,7 +49,7 @@ impl Model {
             instrument.has_history = false;
         } else if let Some(before) = instrument.price_model {
             set.history = before.history;
-        } else if instrument.has_history || instrument.trades > 0 {
+        } else if instrument.has_history || instrument.last_trade.is_some() {
             set.history = PriceModel::default();
         }
         instrument.price_model = Some(set).filter(|_| !removes);
