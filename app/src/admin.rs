@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use crate::arguments::Settings;
 use crate::contact::AdminClient;
+use crate::standby::promotion_text;
 
 /// Prints one line per node, and then what the loss of one more node would mean.
 pub fn cluster_status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
@@ -51,7 +52,11 @@ pub fn recover(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<
     }
     out.flush()?;
     let body = json!({ "force": force });
-    let node = contact.request("POST", "cluster/recover", &body)?["node"].take();
+    let recovered = contact.request("POST", "cluster/recover", &body)?;
+    if let Some(promotion) = recovered.get("promotion") {
+        writeln!(out, "recovered {}", promotion_text(promotion))?;
+    }
+    let node = &recovered["node"];
     Ok(writeln!(
         out,
         "node {node} has the longest log and leads; the others join it by themselves"

@@ -246,6 +246,10 @@ pub enum Drill {
     ///
     /// Exits with 1 if the bot does not handle the failures correctly.
     Bot(DrillBot),
+    /// Lose a site while trading, promote its standby, and switch back; print recovery time and loss
+    ///
+    /// Exits with 1 if a guarantee is violated.
+    Standby(drill::DrillStandby),
 }
 
 #[derive(Debug, Args)]

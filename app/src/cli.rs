@@ -66,6 +66,9 @@ pub enum Command {
     Run(Run),
     /// Run a demo cluster with automatic failover, or manage a cluster
     Cluster(Cluster),
+    /// Watch or promote a copy of the exchange in another data center
+    #[command(subcommand)]
+    Standby(crate::standby::Standby),
     /// Run your bot unchanged: Binance's URLs lead to the exchange, and nothing else is reachable
     ///
     /// Exits as the command does, or with 125 to 127 if it was not started.

@@ -74,6 +74,7 @@ pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
     let config = load(settings, None)?;
     let options = node_options(&config.local)?;
     if let Some(cluster) = &options.cluster_config {
+        node::leave_standby_role(&options.data)?;
         node::renumber(&options.data, cluster.node.into())?;
     }
     Sealer::open_or_create(&options.data)?;

@@ -2,7 +2,7 @@
 
 /// Headings and their commands. A command that is missing here is missing from the help.
 pub(crate) const GROUPS: &[(&str, &[&str])] = &[
-    ("Run", &["serve", "cluster", "run"]),
+    ("Run", &["serve", "cluster", "standby", "run"]),
     (
         "Test a bot",
         &["exec", "backtest", "certify", "drill", "market", "feed", "itch", "instruments", "fork"],

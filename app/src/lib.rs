@@ -29,6 +29,7 @@ mod report_check;
 pub mod report_query;
 pub mod serve;
 pub mod snapshot_state;
+pub mod standby;
 pub mod steer;
 pub mod top;
 pub mod verify;

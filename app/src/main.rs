@@ -111,6 +111,10 @@ fn run(command: Command) -> Result<u8> {
         }
         Command::Run(Run::Report(args)) => report::run(&args, &signals()?).map(|_| true)?,
         Command::Cluster(cluster) => run_cluster(&cluster, out).map(|()| true)?,
+        Command::Standby(command) => outcry::standby::run(command, out).map(|()| true)?,
+        Command::Drill(Drill::Standby(args)) => {
+            drill::standby(&args, &cluster::start_drill_site, &signals()?, out)?
+        }
         Command::Drill(Drill::Failover(args)) => {
             drill::failover(&args, &cluster::start_drill_site, &signals()?, out)?
         }

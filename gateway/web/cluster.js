@@ -17,6 +17,7 @@ import {
 import { count, missing } from './market.js';
 import { acknowledged } from './orders.js';
 import { S, addressOf, admin, now } from './net.js';
+import { drawStandbys, standbySection } from './standby.js';
 
 /** The time span shown, and the redraw interval. */
 const SPAN_MS = 30_000;
@@ -119,7 +120,7 @@ function statusLine(node) {
 
 function drawNodes() {
   const all = nodes();
-  view.singleNodeHint.hidden = !S.state || all.length > 0;
+  view.singleNodeHint.hidden = !S.state || all.length > 0 || Boolean(S.state.site);
   view.actions.hidden = !all.length || !S.isOperator;
   /** @type {HTMLElement} */ (view.actions.lastChild).hidden = !S.state?.kills;
   view.nodes.hidden = !all.length;
@@ -245,6 +246,7 @@ function drawCounts(context, { x, top, left, width, height }) {
 
 function drawCluster() {
   drawNodes();
+  drawStandbys();
   drawLog();
   drawLanes();
 }
@@ -255,6 +257,7 @@ export function openCluster() {
     h('header', {}, h('h1', {}, 'Cluster'), view.sum, h('span', { class: 'grow' }), view.actions),
     view.nodes,
     view.singleNodeHint,
+    standbySection,
     h('h3', {}, 'Leader history and executed commands'),
     h('div', { class: 'lanes' }, view.lanes),
     h('h3', {}, 'Events'),

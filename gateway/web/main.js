@@ -12,6 +12,7 @@ import { openSymbols, step } from './market.js';
 import { buildOrders } from './order-table.js';
 import { cancelAll } from './orders.js';
 import { S, connect, forgetToken, health, isSafe, watch } from './net.js';
+import { siteNotice } from './standby.js';
 import './performance.js';
 import './price-move.js';
 import './recording.js';
@@ -96,8 +97,8 @@ function drawHealth() {
   setAttr($('link'), 'data-state', isFrozen ? 'starting' : is === 'ok' || is === 'starting' ? is : 'warn');
   set($('link').lastElementChild, is === 'ok' ? connectedLabel() : LABELS[is]);
   const since = `Disconnected since ${clock(S.lostAt)}. The data shown is from that time. Reconnecting automatically.`;
-  const text =
-    is === 'lost' ? since : is === 'silent' ? 'No response for several seconds. The data may be stale.' : '';
+  const silent = 'No response for several seconds. The data may be stale.';
+  const text = is === 'lost' ? since : is === 'silent' ? silent : siteNotice();
   $('notice').hidden = !text;
   set($('notice'), text);
 }

@@ -183,6 +183,21 @@ interface Change {
   pauseUs?: number;
 }
 
+interface Standby {
+  state: string;
+  address?: string;
+  lagMs: number;
+  behindCommands: number;
+}
+
+interface Site {
+  role: 'primary' | 'standby' | 'fenced';
+  lagMaxMs: number;
+  isSplit: boolean;
+  standbys: Standby[];
+  problems: string[];
+}
+
 /** A message of `!state`. */
 interface State {
   E: number;
@@ -194,6 +209,8 @@ interface State {
   term?: number;
   nodes?: ClusterNode[];
   changes?: Change[];
+  /** Present with a standby, or after a fence. */
+  site?: Site;
   /** Whether the admin API may kill nodes. */
   kills?: boolean;
   /** Present if the exchange plays a recording. */

@@ -77,6 +77,23 @@ groups:
         expr: outcry_cluster_split == 1
         annotations:
           summary: "{{ $labels.instance }}: two parts have different histories; stop one and empty its folders"
+      - alert: OutcryStandbyLate
+        expr: outcry_standby_late == 1
+        annotations:
+          summary: "{{ $labels.instance }}: the lag of a standby is above its limit; run `outcry standby status`"
+      - alert: OutcryNoStandby
+        expr: outcry_standby_following == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }}: no standby follows the log; run `outcry standby status`"
+      - alert: OutcryFenced
+        expr: outcry_site_fenced == 1
+        annotations:
+          summary: "{{ $labels.instance }}: another site has taken over; stop this one and run `outcry standby rejoin`"
+      - alert: OutcrySitesSplit
+        expr: outcry_site_split == 1
+        annotations:
+          summary: "{{ $labels.instance }}: two sites were promoted; stop one and run `outcry standby rejoin` there"
       - alert: OutcryNodeRejected
         expr: outcry_cluster_rejected_nodes > 0
         for: 10s

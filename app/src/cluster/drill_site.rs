@@ -18,6 +18,7 @@ use load::LoadSymbol;
 use load::fix_client::FixAddress;
 use protocol::{Price, Quantity, Stamp};
 use sdk::Credentials;
+use sdk::cluster::copy_secret;
 use sdk::{ReservedPort, Signal};
 use toml::Table;
 
@@ -26,6 +27,7 @@ use super::fix_ports::FixPorts;
 use super::mirrors;
 use super::node::Node;
 use super::nodes::Nodes;
+use super::standby_ports::StandbyPorts;
 use super::venue::Venue;
 use crate::generated::plan::first_model;
 use crate::generated::symbols::DemoMarket;
@@ -36,6 +38,7 @@ struct LocalSite {
     // Fields drop in order: the nodes must stop before their links do.
     nodes: Nodes,
     links: Links,
+    standby_ports: Option<StandbyPorts>,
     contacts: ClusterClient,
     mirrored: Vec<(String, String)>,
     shared: PathBuf,
@@ -46,8 +49,17 @@ pub fn start_drill_site(
     layout: Layout<'_>,
     may_wait: InterruptCheck<'_>,
 ) -> Result<Box<dyn ManagedCluster>> {
-    let Layout { folder, shared, count, faketime, encryption, has_feed, has_fix, mirrors: flags } =
-        layout;
+    let Layout {
+        folder,
+        shared,
+        count,
+        faketime,
+        encryption,
+        has_feed,
+        has_fix,
+        mirrors: flags,
+        ..
+    } = layout;
     let mut venue = Venue::demo()?;
     let mirrored = flags.first().map(mirrors::instruments).transpose()?.unwrap_or_default();
     venue.make_room_for(&mirrored);
@@ -75,7 +87,23 @@ pub fn start_drill_site(
         .iter_mut()
         .zip(flags)
         .for_each(|(node, flags)| node.arguments = mirrors::arguments(flags));
-    nodes.start(may_wait)?;
+    let standby_ports = layout.has_standby.then(|| StandbyPorts::take(count + 1)).transpose()?;
+    if let Some(ports) = &standby_ports {
+        nodes
+            .all
+            .iter_mut()
+            .for_each(|node| node.arguments.extend(ports.arguments(node.number, &[])));
+    }
+    nodes.start(&mut *may_wait)?;
+    if let Some(ports) = &standby_ports {
+        let mut standby =
+            Node::new(folder, count + 1, ReservedPort::take()?, &nodes.venue, settings)?;
+        standby.arguments = ports.arguments(standby.number, &Vec::from_iter(1..=count));
+        copy_secret(&nodes.all[0].data, &standby.data)?;
+        standby.start()?;
+        standby.wait_until_ready(may_wait)?;
+        nodes.all.push(standby);
+    }
     let names = |it: &config::Instrument| {
         (
             it.contract.map_or(it.definition.symbol, |terms| terms.name).to_string(),
@@ -88,6 +116,7 @@ pub fn start_drill_site(
         bots: None,
         nodes,
         links,
+        standby_ports,
         contacts,
         mirrored,
         shared: shared.to_owned(),
@@ -191,6 +220,15 @@ impl DrillCluster for LocalSite {
             NodeAction::HealLinks => self.links.heal(),
             NodeAction::Wipe => wipe(&node.data, &self.shared, number)?,
             NodeAction::SetEncryption(encryption) => node.encryption = Some(encryption),
+            NodeAction::Rejoin { of } => {
+                let ports = self.standby_ports.as_ref().context("the drill has no standby")?;
+                crate::standby::rejoin(
+                    &node.data,
+                    &ports.addresses(number, &[of]),
+                    &mut std::io::sink(),
+                )?;
+                node.arguments = ports.arguments(number, &[of]);
+            }
             NodeAction::SetClock(offset_s) => {
                 ensure!(
                     node.id().is_some_and(platform::faketime::is_loaded_in),
@@ -221,6 +259,22 @@ impl ManagedCluster for LocalSite {
 
     fn mirrored(&self) -> &[(String, String)] {
         &self.mirrored
+    }
+
+    fn start_together(&mut self, numbers: &[usize], may_wait: InterruptCheck<'_>) -> Result<()> {
+        let mut nodes =
+            Vec::from_iter(self.nodes.all.iter_mut().filter(|node| numbers.contains(&node.number)));
+        nodes.iter_mut().try_for_each(|node| node.start())?;
+        nodes.iter_mut().try_for_each(|node| node.wait_until_ready(&mut *may_wait))
+    }
+
+    fn standby_links(&self) -> Option<&Links> {
+        self.standby_ports.as_ref().map(|ports| &ports.links)
+    }
+
+    fn folder(&self, number: usize) -> Result<PathBuf> {
+        let node = self.nodes.all.iter().find(|node| node.number == number);
+        Ok(node.context("no such node")?.data.clone())
     }
 
     fn start_bots(&mut self, seed: u64) -> Result<()> {

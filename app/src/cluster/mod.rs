@@ -9,6 +9,7 @@ mod fix_ports;
 mod mirrors;
 pub(crate) mod node;
 pub(crate) mod nodes;
+mod standby_ports;
 pub(crate) mod venue;
 
 use std::fs::DirBuilder;

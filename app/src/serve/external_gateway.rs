@@ -139,7 +139,7 @@ fn join(
         ensure!(!stop.load(Ordering::Acquire), "stopped while it was starting");
         Ok(())
     })?;
-    let host = host::with_node(start, sealer, (node.clone(), &bus.readers), times, None);
+    let host = host::with_node(start, sealer, (node.clone(), &bus.readers), times, None, None);
     let (mut models, mut state) =
         (ReadModels::new(&gateway_options(start), host), VenueState::default());
     models.store_history_with(start.data(), history_files::HistoryWriter::private);

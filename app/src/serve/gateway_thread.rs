@@ -176,7 +176,7 @@ impl GatewayThread {
         let view_thread = ViewThread { queue, fix: Arc::downgrade(&apis.fix) };
         let thread = spawn("orders", move || run(apis, faults, listener, fix, wake_pipe))?;
         let bots = match (&start.demo, &demo) {
-            (Some(venue), Some((keys, _))) if !start.args.no_bots && !start.is_lockstep() => {
+            (Some(venue), Some((keys, _))) if start.runs_bots() => {
                 let mut venue = venue.clone();
                 let trades_mirrors =
                     start.sources.as_ref().is_some_and(|it| it.requested.mirror_bots);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cli_support::Signals;
 use node::seal::Sealer;
-use node::{Node, RunningNode};
+use node::{Node, PreparedLinks, RunningNode};
 use tracing::error;
 
 use super::gateway_thread::gateway_options;
@@ -47,19 +47,24 @@ pub(super) fn wait_for_skip(
     signals: &Signals,
 ) -> Result<()> {
     let readers = node.readers();
+    let links = PreparedLinks::bind(&start.config.local.standby)?;
     let running = RunningNode::start(node, &threads(&start.config.local))?;
+    // A standby gets the decision from its primary.
+    let links = links.start(&running)?;
     let host = host::with_node(
         start,
         sealer,
         (NodeLink::InProcess(running.handle()), &readers),
         None,
         None,
+        Some(Arc::clone(&links.site)),
     );
     port.iter().for_each(|port| port.set_host(gateway_options(start), &host));
     let is_stopped = || signals.stop.load(Ordering::Acquire);
     while running.handle().halted_at().is_some() && running.is_running() && !is_stopped() {
         thread::sleep(POLL);
     }
+    drop(links);
     running.stop()?.close()?;
     ensure!(!is_stopped(), "stopped while it was halted");
     Ok(())

@@ -10,17 +10,17 @@ use fanout::FanoutMetrics;
 use gateway_core::state::access::TokenGuard;
 use gateway_core::state::host::{
     Cluster, EventStore, ExplainError, FanoutStatus, Host, MirrorControl, NodeFaults, NodeState,
-    NodeStatus, PerformanceQuery, ReportState, Secrets, StageTimer,
+    NodeStatus, PerformanceQuery, ReportState, Secrets, SiteControl, StageTimer,
 };
 use inspect::explain;
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
 use mirror::MirrorStatus;
 use node::seal::Sealer;
-use node::{NodeHandle, StageTimes};
+use node::{NodeHandle, Site, StageTimes};
 use protocol::{ApiKey, Sequence};
 use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
-use status::{ClusterState, CommandTimes, FanoutState};
+use status::{ClusterState, CommandTimes, FanoutState, Promotion, SiteRole, SiteState};
 use store::{CursorKind, Disk, descriptors};
 
 use super::itch_feed::ItchMetrics;
@@ -36,6 +36,7 @@ pub(super) fn with_node(
     (node, readers): (NodeLink, &Readers),
     times: Option<StageTimes>,
     fanout: Option<Arc<FanoutMetrics>>,
+    site: Option<Arc<Site>>,
 ) -> Arc<Host> {
     let (local, data) = (&start.config.local, start.data().to_path_buf());
     let durability = format!("{:?}", local.durability).to_lowercase();
@@ -62,6 +63,7 @@ pub(super) fn with_node(
         }),
         stage_timer: times.map(|it| Box::new(SharedTimes(it)) as _),
         cluster: cluster.map(|it| Box::new(it) as _),
+        site: site.map(|site| Box::new(OwnSite(site)) as _),
         mirrors: mirror_status
             .map(|it| Box::new(MirrorThread(it, Arc::clone(&start.clock_requests))) as _),
         fanout: fanout.map(|it| Box::new(FanoutThread(it)) as _),
@@ -181,6 +183,30 @@ impl NodeStatus for NodeMonitor {
                 is_long_down.load(Ordering::Relaxed) && !bus.is_open()
             }
         }
+    }
+
+    fn site_role(&self) -> SiteRole {
+        self.node.site_role()
+    }
+}
+
+struct OwnSite(Arc<Site>);
+
+impl SiteControl for OwnSite {
+    fn state(&self) -> SiteState {
+        self.0.state()
+    }
+
+    fn lag(&self) -> Option<Duration> {
+        self.0.lag()
+    }
+
+    fn lag_max(&self) -> Duration {
+        self.0.lag_max()
+    }
+
+    fn promote(&self, force: bool) -> Result<Promotion, String> {
+        self.0.promote(force).map_err(|error| format!("{error:#}"))
     }
 }
 

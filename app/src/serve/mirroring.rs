@@ -162,6 +162,7 @@ impl MirrorRunner {
     /// Fails if the thread has ended; [`MirrorRunner::stop`] returns the reason.
     pub(super) fn supervise(&self, running: &RunningNode) -> Result<()> {
         self.status.set_disk_full(running.handle().is_low_on_space());
+        self.status.set_fenced(running.handle().site_role() == status::SiteRole::Fenced);
         ensure!(!self.thread.is_finished(), "the mirror failed");
         Ok(())
     }

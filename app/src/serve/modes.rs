@@ -85,6 +85,7 @@ const PARTS: [(Part, &[&str]); 4] = [
             "itch.",
             "limits.",
             "log.",
+            "standby.",
             "synthetic.",
             "threads.",
             "[[mirror]]",

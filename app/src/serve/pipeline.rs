@@ -13,7 +13,7 @@ use engine::Engine;
 use fanout::FanoutMetrics;
 use gateway_core::{Host, WakeSignal};
 use node::seal::Sealer;
-use node::{Node, RunningNode, SnapshotObserver, StageTimes};
+use node::{Node, PreparedLinks, RunningNode, SnapshotObserver, StageTimes, StandbyLinks};
 use store::SnapshotFacts;
 use store::runtime::Watch;
 
@@ -27,13 +27,14 @@ use crate::commands::threads;
 /// The running stages, and what the other components need to connect to them.
 pub(super) struct Pipeline {
     pub(super) running: RunningNode,
+    pub(super) standby_links: StandbyLinks,
     /// The last command before this start; 0 for a new log.
     pub(super) recovered_sequence: u64,
     pub(super) readers: Readers,
     pub(super) host: Arc<Host>,
     pub(super) sealer: Arc<Sealer>,
     pub(super) runtime_folder: PathBuf,
-    /// The files that are shared with attached processes. `None` in a cluster, which accepts none.
+    /// The files that are shared with attached processes. `None` in a cluster and on a standby, which accept none.
     pub(super) shared_files: Option<Watch>,
     /// Wake the order threads when events are published.
     pub(super) gateway_signals: Vec<Arc<WakeSignal>>,
@@ -52,8 +53,10 @@ impl Pipeline {
         let readers = node.readers().named("gateway");
         let runtime_folder =
             node.runtime_folder().context("the node has no runtime folder")?.to_owned();
+        let standby_links = PreparedLinks::bind(&local.standby)?;
+        let accepts_external = start.is_single_node() && !start.is_standby;
         let shared_files =
-            start.is_single_node().then(|| node.accept_external_producers()).transpose()?;
+            accepts_external.then(|| node.accept_external_producers()).transpose()?;
         let wake_pipes =
             shared_files.clone().map(|it| WakePipes::of(&runtime_folder, it)).transpose()?;
         let gateway_signals =
@@ -68,15 +71,19 @@ impl Pipeline {
         threads.on_snapshot =
             Some(Arc::new(OtherState { itch, views: Arc::clone(&view_snapshots) }));
         let running = RunningNode::start(node, &threads)?;
+        let standby_links = standby_links.start(&running)?;
 
         if local.report.is_enabled {
             running.handle().announce_history_database();
         }
-        let fanout_metrics = start.fanout.is_some().then(Arc::default);
+        let fanout_metrics = (start.fanout.is_some() && !start.is_standby).then(Arc::default);
         let link = (NodeLink::InProcess(running.handle()), &readers);
-        let host = host::with_node(start, &sealer, link, threads.times, fanout_metrics.clone());
+        let site = Some(Arc::clone(&standby_links.site));
+        let host =
+            host::with_node(start, &sealer, link, threads.times, fanout_metrics.clone(), site);
         Ok(Pipeline {
             running,
+            standby_links,
             recovered_sequence,
             readers,
             host,
@@ -108,6 +115,7 @@ impl Pipeline {
 
     /// Stops the stages after a failed start. A failed stage is the root cause, so its error replaces `error`.
     pub(super) fn abort(self, error: anyhow::Error) -> anyhow::Error {
+        drop(self.standby_links);
         self.running.stop().and_then(Node::close).err().unwrap_or(error)
     }
 }

@@ -32,8 +32,8 @@ impl Startup<'_> {
         if self.demo.is_some() && self.admin_token.is_none() {
             self.admin_token = Some(demo::admin_token(self.data())?);
         }
-        if self.config.local.cluster.node > 0 {
-            // What is missing is known only once this node has caught up with the others.
+        if self.config.local.cluster.node > 0 || self.is_standby {
+            // What is missing is known only once this node has caught up with the others, or is promoted.
             let sealer = Arc::new(Sealer::open_shared(self.data())?);
             return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
         }

@@ -21,6 +21,7 @@ use super::pipeline::Pipeline;
 use super::port::{Port, during};
 use super::read_models::ReadModels;
 use super::sources::Sources;
+use super::standby::{self, UNJOINED_SLOT};
 use super::start::Startup;
 use super::supervisor::Supervisor;
 
@@ -67,9 +68,11 @@ impl Producers {
             anyhow::Ok(slot)
         };
         let set_up = attach(START_SLOT)?;
-        let gateway = start.has_gateway.then(|| attach(GATEWAY_SLOT)).transpose()?;
+        let number = if start.is_standby { UNJOINED_SLOT } else { GATEWAY_SLOT };
+        let gateway = start.has_gateway.then(|| attach(number)).transpose()?;
         let gateway = gateway.map(|slot| GatewaySlot { slot, early_views });
-        let mirrors = start.sources.as_ref().map(|it| MirrorSlot::to(node, start, it, ring_bytes));
+        let sources = start.sources.as_ref().filter(|_| !start.is_standby);
+        let mirrors = sources.map(|sources| MirrorSlot::to(node, start, sources, ring_bytes));
         Ok(Producers { set_up, set_up_commands, gateway, mirrors: mirrors.transpose()? })
     }
 
@@ -93,6 +96,10 @@ impl Producers {
                     pause,
                 )?;
                 (Some(Supervisor::open(start, &pipeline.runtime_folder, files)?), None)
+            }
+            None if start.is_standby => {
+                standby::wait_for_first_copy(pipeline, port, signals)?;
+                (None, None)
             }
             // A node of a cluster knows what the venue lacks only when its views have caught up.
             None => (None, Some(self.set_up)),
@@ -151,7 +158,9 @@ impl GatewaySlot {
                 ));
             }
         }
-        slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;
+        if !start.is_standby {
+            slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;
+        }
         loader.catch_up()?;
         let reader = loader.reader;
         for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {

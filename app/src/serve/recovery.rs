@@ -19,7 +19,7 @@ use super::port::{Port, during};
 use super::producers::Producers;
 use super::start::Startup;
 use super::views;
-use super::{cluster, halted};
+use super::{cluster, halted, standby};
 use crate::commands::node_options;
 use crate::feed::serving::PreparedFeed;
 
@@ -48,6 +48,7 @@ impl Startup<'_> {
             ensure!(!signals.stop.load(Ordering::Acquire), "stopped while it was starting");
             Ok(())
         };
+        standby::prepare_folder(self, &mut options, port, may_wait)?;
         let discovering = "starting: no other node of the cluster responds yet; start one, or begin a new cluster \
                        with `outcry cluster begin`";
         let mut links = during(port, discovering, || cluster::link(&mut options, may_wait))?;
@@ -71,6 +72,7 @@ impl Startup<'_> {
         };
         let (mut node, recovered) = signals_of_recovery
             .recover(|| Node::open_with_early_readers(&options, links, clock, on_events))?;
+        self.is_standby = node.is_standby();
         if !matches!(views_folder, Some(Ok(_))) {
             views::prepare_folder(self.data())?;
         }

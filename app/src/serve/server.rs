@@ -10,8 +10,8 @@ use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
 use fanout::Fanout;
 use gateway::Apis;
-use node::RunningNode;
 use node::offline::Folder;
+use node::{RunningNode, StandbyLinks};
 use store::CursorKind;
 use tracing::{info, warn};
 
@@ -27,6 +27,7 @@ use super::ready_file::{remove_ready_file, write_ready_file};
 use super::recovery::RecoveredNode;
 use super::snapshots::SnapshotSchedule;
 use super::sources::Sources;
+use super::standby::{self, Restart};
 use super::start::Startup;
 use super::supervisor::Supervisor;
 use super::view_snapshots::{SerializedViews, ViewSnapshots};
@@ -56,6 +57,7 @@ impl fmt::Display for SlotTakenOver {
 /// All running parts of the process.
 pub(super) struct Server {
     running: RunningNode,
+    standby_links: StandbyLinks,
     /// `None` if all gateways are separate processes.
     client_gateway: Option<GatewayThread>,
     /// `None` in a cluster, whose nodes accept no external producers.
@@ -81,6 +83,9 @@ impl Server {
         // The event store.
         let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } =
             start.recover(port.as_ref(), signals)?;
+        // Only a primary publishes to other machines.
+        let itch = itch.filter(|_| !start.is_standby);
+        start.itch.take_if(|_| itch.is_none());
         // The sequencer, replication, the order manager and the matching engine.
         let pipeline = Pipeline::start(start, node, sequence, sealer)?;
         let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
@@ -112,6 +117,7 @@ impl Server {
             fanout: start_fanout(start, &pipeline)?,
             reporter,
             running: pipeline.running,
+            standby_links: pipeline.standby_links,
             supervisor,
             pending_changes,
             is_new_demo,
@@ -135,6 +141,7 @@ impl Server {
         if let Some((_, addresses)) = &start.itch {
             itch_feed::announce(addresses, start.data(), start.args.demo && start.has_gateway);
         }
+        standby::announce(start);
         start.sources.iter().for_each(|it| it.announce(start.admin_token.is_some()));
         write_ready_file(
             start.args,
@@ -199,6 +206,9 @@ impl Server {
             {
                 bail!(SlotTakenOver);
             }
+            if self.standby_links.site.needs_restart() {
+                bail!(Restart);
+            }
             if let Some(pending) = self.pending_changes.take() {
                 self.pending_changes = pending.poll(start, &self.running, signals)?;
             }
@@ -219,6 +229,10 @@ impl Server {
 
     /// Shuts down in order: stops accepting requests, completes those in flight, and takes a snapshot.
     pub(super) fn stop(mut self, start: &Startup<'_>, outcome: Result<()>) -> Result<()> {
+        // That is an orderly stop, with a snapshot.
+        if outcome.as_ref().is_err_and(|error| error.is::<Restart>()) {
+            return self.stop(start, Ok(())).and(outcome);
+        }
         remove_ready_file(start.args);
         self.running.check_folder();
         let is_data_missing = self.running.handle().is_data_missing();
@@ -238,6 +252,11 @@ impl Server {
         let gateway = gateway.and_then(|gateway| outcome.map(|()| gateway));
         let gateway = gateway.inspect_err(|_| drop(is_data_missing.then(|| node.drain())))?;
         let drained = node.drain();
+        if drained.is_ok() {
+            self.standby_links.finish();
+        } else {
+            drop(self.standby_links);
+        }
         // Only a log that is complete on disk lets the next start continue the session.
         if let Some(itch) = self.itch_publisher.filter(|_| drained.is_ok()) {
             itch.finish();

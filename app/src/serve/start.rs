@@ -39,6 +39,8 @@ pub(super) struct Startup<'a> {
     pub(super) log_gap: Option<LogGap>,
     /// The event log is damaged and has to be regenerated.
     pub(super) regenerates_events: bool,
+    /// Known once the node has recovered.
+    pub(super) is_standby: bool,
     /// Where to publish events to other machines.
     pub(super) fanout: Option<fanout::Options>,
     /// The ITCH feed of the current run, and its addresses.
@@ -134,6 +136,7 @@ impl<'a> Startup<'a> {
             page_token,
             log_gap,
             regenerates_events,
+            is_standby: false,
             fanout,
             itch: None,
             sources: None,
@@ -184,6 +187,10 @@ impl<'a> Startup<'a> {
 
     pub(super) fn is_lockstep(&self) -> bool {
         self.sources.as_ref().is_some_and(|sources| sources.requested.lockstep)
+    }
+
+    pub(super) fn runs_bots(&self) -> bool {
+        !self.args.no_bots && !self.is_lockstep() && !self.is_standby
     }
 
     pub(super) fn clock(&self) -> Box<dyn Clock> {

@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use bus::{Bus, CancelOnDisconnect, ExternalProducer};
 use config::Durability;
 use node::NodeHandle;
+use status::SiteRole;
 use store::runtime::{ControlBlock, StatusWord, Watch};
 use tracing::{info, warn};
 
@@ -68,6 +69,8 @@ impl Supervisor {
         let fullness = u64::from(node.is_low_on_space()) + u64::from(node.is_stalled());
         let disk = if node.is_disk_hung() { 3 } else { fullness };
         control.put(StatusWord::Disk, if node.is_data_missing() { 4 } else { disk });
+        let is_fenced = node.site_role() == SiteRole::Fenced;
+        control.put(StatusWord::Fenced, is_fenced.into());
         if control.put(StatusWord::Snapshot, 0) != 0 {
             node.request_snapshot();
         }
@@ -85,7 +88,8 @@ impl Supervisor {
             self.check()?;
         }
         let had_failed = std::mem::take(&mut self.has_failed);
-        for slot in CancelOnDisconnect::of(&self.bus.data).due().filter(|_| !node.is_stalled()) {
+        let can_cancel = !node.is_stalled() && !is_fenced;
+        for slot in CancelOnDisconnect::of(&self.bus.data).due().filter(|_| can_cancel) {
             // If another producer has taken the slot meanwhile, it cancels the orders.
             let Ok(producer) = ExternalProducer::take(&self.bus, Some(slot)) else { continue };
             let joined = producer.join(&self.bus, self.ring_bytes, &may_wait);

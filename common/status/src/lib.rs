@@ -3,8 +3,10 @@
 
 mod cluster;
 mod publishers;
+mod site;
 mod times;
 
 pub use cluster::{ClusterState, MemberHealth, MemberReport, MemberState};
 pub use publishers::{FanoutState, ItchState};
+pub use site::{FollowState, Promotion, SiteRole, SiteState, StandbyState};
 pub use times::CommandTimes;

@@ -191,6 +191,17 @@ impl ApiError {
         )
     }
 
+    pub fn standby() -> ApiError {
+        ApiError::new(
+            -1008,
+            "This exchange is a standby, and serves only reads: connect to the primary.",
+        )
+    }
+
+    pub fn standby_behind() -> ApiError {
+        ApiError::new(-1008, "This standby is too far behind its primary: connect to the primary.")
+    }
+
     pub fn fenced() -> ApiError {
         ApiError::new(
             -1008,
@@ -251,6 +262,8 @@ impl From<Failure> for ApiError {
         match why {
             Failure::Stopping => ApiError::shutting_down(),
             Failure::Busy => ApiError::busy(),
+            Failure::Standby => ApiError::standby(),
+            Failure::Fenced => ApiError::fenced(),
             Failure::Unknown => ApiError::timeout(),
         }
     }

@@ -10,6 +10,7 @@ use axum::extract::ConnectInfo;
 use axum::http::header::CONNECTION;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
+use gateway_core::Host;
 use gateway_core::error::ApiError;
 use gateway_core::latency::RequestTiming;
 use gateway_core::wire::fairness::Fault;
@@ -22,23 +23,36 @@ use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
+use status::SiteRole;
 use tokio::time::Instant;
 
 /// The size limit of a request's headers, in addition to that of its query.
 pub(crate) const HEADERS_BYTES_MAX: usize = 32 * 1024;
 /// The path prefix of the admin API.
 const ADMIN: &str = "/admin/v1/";
+const LAG_HEADER: &str = "x-outcry-lag-ms";
 
 /// The routes of a port, and the fault injection in front of them if that is enabled.
 #[derive(Clone)]
 pub(crate) struct App {
     routes: TowerToHyperService<Router>,
     faults: Option<Arc<Faults>>,
+    /// Set on a standby, whose responses carry its lag.
+    standby: Option<Arc<Host>>,
 }
 
 impl App {
     pub(crate) fn new(routes: Router, faults: Option<Arc<Faults>>) -> App {
-        App { routes: TowerToHyperService::new(routes), faults }
+        App { routes: TowerToHyperService::new(routes), faults, standby: None }
+    }
+
+    pub(crate) fn with_lag_of(self, host: &Arc<Host>) -> App {
+        let standby = (host.node.site_role() == SiteRole::Standby).then(|| Arc::clone(host));
+        App { standby, ..self }
+    }
+
+    fn lag_ms(&self) -> Option<u64> {
+        Some(self.standby.as_ref()?.site.as_ref()?.lag()?.as_millis() as u64)
     }
 
     async fn call(&self, peer: &Peer, request: hyper::Request<Incoming>) -> io::Result<Response> {
@@ -139,6 +153,9 @@ async fn handle_request(
             app.call(peer, request).await?
         }
     };
+    if let Some(lag_ms) = app.lag_ms() {
+        response.headers_mut().insert(LAG_HEADER, lag_ms.into());
+    }
     let fault = response.extensions_mut().remove::<Fault>();
     let measured = response.extensions_mut().remove::<RequestTiming>();
     // The rest of such a body is not read, so the connection must close.

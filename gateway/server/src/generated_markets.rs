@@ -38,8 +38,10 @@ pub(crate) async fn play(gateway: Arc<Gateway>) {
         if generated_books(&gateway.views().views).next().is_none() {
             continue;
         }
+        let can_send =
+            gateway.shared.check_is_primary().is_ok() && !gateway.host.node.is_leaderless();
         // The rest of a full disk is for cancels.
-        if gateway.host.node.is_leaderless() || gateway.host.node.is_disk_low() {
+        if !can_send || gateway.host.node.is_disk_low() {
             continue;
         }
         let Ok(due) = gateway.current_views().map(|core| schedule.take_due(&core)) else { return };
@@ -63,6 +65,7 @@ pub fn wait_for_books(gateway: &Gateway) {
         generated_books(&core.views).any(|instrument| !instrument.depth.has_synthetic_book())
     };
     while gateway.options.plays_generated_markets
+        && gateway.shared.check_is_primary().is_ok()
         && began.elapsed() < OPENING_TIMEOUT
         && is_waiting()
     {

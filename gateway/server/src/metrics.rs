@@ -22,8 +22,9 @@ use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 use protocol::{Command, FeedState};
-use status::ClusterState;
-use status::{FanoutState, ItchState};
+use status::{
+    ClusterState, FanoutState, FollowState, ItchState, SiteRole, SiteState, StandbyState,
+};
 
 const PREFIX: &str = "outcry";
 /// The content types of the Prometheus text format and of OpenMetrics.
@@ -253,6 +254,9 @@ fn collect(gateway: &Gateway, fix_counts: Option<&gateway_fix::metrics::Metrics>
     if let Some(state) = gateway.host.cluster_state() {
         cluster(&mut metrics, &state);
     }
+    if let Some(control) = &gateway.host.site {
+        site(&mut metrics, &control.state());
+    }
     if let Some(status) = &gateway.host.fanout {
         fanout(&mut metrics, &status.state(), &gateway.host.node.state());
     }
@@ -421,6 +425,25 @@ fn cluster(metrics: &mut MetricSet, state: &ClusterState) {
     let links = others().map(|it| (vec![("node", it.node.to_string())], it.is_encrypted));
     let about = "1 while the link to that node is up and encrypted";
     metrics.each("cluster_link_encrypted", about, false, links);
+}
+
+fn site(metrics: &mut MetricSet, state: &SiteState) {
+    metrics.gauge("site_is_standby", "1 on a standby", state.role == SiteRole::Standby);
+    let is_fenced = state.role == SiteRole::Fenced;
+    metrics.gauge("site_fenced", "1 after another site has taken over", is_fenced);
+    metrics.gauge("site_split", "1 while another site was promoted too", state.is_split);
+    if state.own.is_none() && state.standbys.is_none() {
+        return;
+    }
+    let following = state.all_standbys().filter(|standby| standby.state == FollowState::Following);
+    metrics.gauge("standby_following", "Standbys that follow the log", following.count());
+    let labels = |standby: &StandbyState| vec![("standby", format!("{:016x}", standby.id))];
+    let lags = state.all_standbys().map(|standby| (labels(standby), standby.lag.as_secs_f64()));
+    metrics.each("standby_lag_seconds", "Time of trading that a standby may lack", false, lags);
+    let behind = state.all_standbys().map(|standby| (labels(standby), standby.behind_commands));
+    metrics.each("standby_behind_commands", "Commands that a standby lacks", false, behind);
+    let late = state.all_standbys().map(|standby| (labels(standby), standby.lag > state.lag_max));
+    metrics.each("standby_late", "1 while the lag is above standby.lag_max_ms", false, late);
 }
 
 fn itch(metrics: &mut MetricSet, state: &ItchState, node: &NodeState) {

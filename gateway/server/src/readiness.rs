@@ -10,6 +10,7 @@ use gateway_core::state::{Host, NodeFaults, NodeState};
 use gateway_core::wire::http::json;
 use gateway_faults::Faults;
 use protocol::FeedState;
+use status::SiteState;
 
 /// With a larger backlog the engine, or the gateway that reads its events, has fallen behind. A short burst
 /// stays below it.
@@ -115,6 +116,14 @@ impl Problems {
         }
     }
 
+    fn of_site(&mut self, host: &Host) {
+        // A gateway in another process knows only the role.
+        let role_only = || SiteState { role: host.node.site_role(), ..SiteState::default() };
+        let site = host.site.as_ref().map_or_else(role_only, |site| site.state());
+        self.errors.extend(site.not_ready_reason().map(str::to_owned));
+        self.warnings.extend(site.problems());
+    }
+
     fn of_node(&mut self, gateway: &Gateway, node: &NodeState) {
         self.of_host(&gateway.host);
         if gateway.shared.is_draining() {
@@ -123,6 +132,7 @@ impl Problems {
             self.errors.push("halted: the node has failed, its log says why".to_owned());
         }
         self.of_cluster(&gateway.host);
+        self.of_site(&gateway.host);
         let at = |name: &str| node.cursors.iter().find(|it| it.0 == name).map_or(0, |it| it.2);
         let unexecuted = at("committed").saturating_sub(at("applied"));
         if unexecuted > BEHIND_MAX {

@@ -112,7 +112,8 @@ pub async fn serve(
         serve_lanes(faults, Arc::clone(&apis.fix), routes.clone(), lanes, roles, head_bytes_max);
     }
     let drained = async {
-        accept(port, App::new(routes, faults.clone()), head_bytes_max, stopping.clone()).await;
+        let app = App::new(routes, faults.clone()).with_lag_of(&gateway.host);
+        accept(port, app, head_bytes_max, stopping.clone()).await;
         faults.iter().for_each(|it| it.stop_lanes());
         gateway.shut_down();
         while !drain_watch.is_drained() {

@@ -74,11 +74,16 @@ impl LiveMirrors {
                 (waiting_since, timeout) = (Instant::now(), 2 * timeout);
             }
             let sent = mirrors.sent();
-            match status.is_disk_full() {
-                true => mirrors.interrupt("the disk is full")?,
-                false => mirrors.resume(),
+            if status.is_fenced() {
+                mirrors.interrupt("another site has taken over")?;
+            } else if status.is_disk_full() {
+                mirrors.interrupt("the disk is full")?;
+            } else {
+                mirrors.resume();
             }
-            mirrors.follow_venue_rules()?;
+            if !status.is_fenced() {
+                mirrors.follow_venue_rules()?;
+            }
             mirrors.repair()?;
             pass_time(&mut mirrors)?;
             if mirrors.sent() > sent {

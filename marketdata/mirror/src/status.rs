@@ -48,6 +48,7 @@ pub struct MirrorStatus {
     began: Instant,
     is_awaiting: AtomicBool,
     is_disk_full: AtomicBool,
+    is_fenced: AtomicBool,
     is_stopped: AtomicBool,
     thread: Mutex<Option<Thread>>,
 }
@@ -70,6 +71,7 @@ impl MirrorStatus {
             began: Instant::now(),
             is_awaiting: AtomicBool::new(false),
             is_disk_full: AtomicBool::new(false),
+            is_fenced: AtomicBool::new(false),
             is_stopped: AtomicBool::new(false),
             thread: Mutex::new(None),
         })
@@ -141,6 +143,15 @@ impl MirrorStatus {
 
     pub(crate) fn is_disk_full(&self) -> bool {
         self.is_disk_full.load(Ordering::Relaxed)
+    }
+
+    /// A fenced exchange rejects every command, so live mirrors send none.
+    pub fn set_fenced(&self, is_fenced: bool) {
+        self.is_fenced.store(is_fenced, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_fenced(&self) -> bool {
+        self.is_fenced.load(Ordering::Relaxed)
     }
 
     /// Stops the mirror thread and ends all its waits.

@@ -4,6 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};
 
 use store::activity::DiskActivity;
 
+use crate::standby::flags::SiteFlags;
+
 #[derive(Debug, Default)]
 pub(crate) struct Flags {
     /// The version of the rules in force.
@@ -22,6 +24,7 @@ pub(crate) struct Flags {
     pub(crate) missing_sources: AtomicU8,
     pub(crate) lacks_descriptors: AtomicBool,
     pub(crate) disk: std::sync::Arc<DiskActivity>,
+    pub(crate) site: SiteFlags,
 }
 
 impl Flags {

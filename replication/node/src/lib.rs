@@ -7,7 +7,7 @@
 //! on its own. Everybody else reads the event log through a [`bus::EventReader`].
 //!
 //! Start with `node`. `pipeline` has the stages, `recovery` the start, `snapshot` snapshots and retention,
-//! and `cluster` everything that concerns other nodes.
+//! `cluster` everything that concerns other nodes, and `standby` everything that concerns other sites.
 
 mod cluster;
 mod copy;
@@ -21,6 +21,7 @@ mod rewrite;
 pub mod seal;
 mod shared;
 mod snapshot;
+mod standby;
 pub mod venue;
 
 pub use bus::{DataDir, Fingerprint, LogMatch, NodeFile, runtime_folder};
@@ -53,3 +54,8 @@ pub use snapshot::archive::Archive;
 pub use snapshot::archived::verify_archive;
 pub use snapshot::snapshot_engine::ReplayMismatch;
 pub use snapshot::unarchive::unarchive;
+pub use standby::folder::prepare_folder;
+pub use standby::links::{PreparedLinks, StandbyLinks};
+pub use standby::rejoin::{LOST_NAME, Rejoined, rejoin};
+pub use standby::role_file::leave_standby_role;
+pub use standby::site::{Site, StandbyConfig};

@@ -29,6 +29,7 @@ use crate::recovery::set_aside::{self, is_event_log_damage};
 use crate::shared::Shared;
 use crate::snapshot::files::SnapshotFiles;
 use crate::snapshot::retention::{Retention, Urgency};
+use crate::standby::role_file::RoleFile;
 
 /// So small that the frame caches of a simulated node wrap and fill up all the time.
 const SIMULATED_CACHE_BYTES: usize = 8 << 10;
@@ -101,9 +102,7 @@ impl Node {
             _locks: Arc::new([log_lock, lock]),
             runtime,
         };
-        if options.cluster_config.is_some() {
-            received_snapshot::install(&shared, options)?;
-        }
+        received_snapshot::install(&shared, options)?;
         free_full_disk(&shared, options).unwrap_or_else(|error| warn!("retention: {error:#}"));
         let set_aside = |why: &str| -> Result<()> {
             let folder = set_aside::move_away(&shared, &[LogKind::Events])?;
@@ -141,9 +140,14 @@ impl Node {
             }
             opened => opened?,
         };
+        let role = shared.data.as_deref().map(RoleFile::read).transpose()?.flatten();
+        let standby = role.filter(|role| !apply.engine().epochs().contains(role.id));
+        if let Some(role) = standby {
+            shared.flags.site.standby_id.get_or_init(|| role.id);
+        }
         let (cursors, executed) = (shared.cursors.clone(), shared.executed.clone());
-        let ingest = Ingest::new(
-            log.into_replication(clock.recorded_from()),
+        let mut ingest = Ingest::new(
+            log.into_replication(clock.recorded_from(), standby.is_some()),
             links,
             clock,
             cursors,
@@ -152,6 +156,8 @@ impl Node {
         );
         shared.cursors.publish(CursorKind::Committed, apply.position(), recovered.sequence);
         ingest.publish();
+        // This also tells the links where the log ends.
+        ingest.deliver_from_site()?;
         received_snapshot::remove(storage.as_ref(), &options.data)?;
         Ok((Node { ingest, apply, shared }, recovered))
     }
@@ -161,6 +167,11 @@ impl Node {
         let ingested = self.ingest.poll()?;
         let applied = self.apply.poll()?;
         Ok(ingested || applied)
+    }
+
+    /// Whether it follows a primary. It then takes no commands from producers.
+    pub fn is_standby(&self) -> bool {
+        self.shared.flags.site.role() == status::SiteRole::Standby
     }
 
     /// For readers of the logs in this process.
@@ -184,6 +195,7 @@ impl Node {
 
     /// The first step of a clean shutdown: applies everything that was proposed, and takes a snapshot.
     pub fn drain(&mut self) -> Result<SnapshotFacts> {
+        self.shared.flags.site.close_inbox();
         match self.ingest.links() {
             None => {
                 self.ingest.detach_external_rings();

@@ -33,7 +33,10 @@
 
 use std::collections::BTreeMap;
 
+use protocol::epoch::{Promote, PromotionCause};
 use protocol::random::Random;
+use protocol::record::encode;
+use protocol::{Envelope, Stamp};
 use raft::eraftpb::MessageType;
 use raft::{RawNode, Ready, StateRole};
 use store::{ClusterFacts, Error, HardStateFacts, HardStateFile, Tail};
@@ -45,7 +48,7 @@ use crate::election::{self, Election};
 use crate::entries::{Entries, RaftStorage, context};
 use crate::fault_injection::{Fault, FaultInjector};
 use crate::flush::{Durability, FrameEnd};
-use crate::members::node_of;
+use crate::members::{is_epoch, node_of};
 use crate::proposal_queues::ProposalQueues;
 use crate::{LeadError, Leadership, MemberStatus, NodeId, ProposeError, Replication, Status};
 
@@ -266,13 +269,30 @@ impl Cluster {
     /// Proposes a batch, after the first command of the term.
     fn propose_batch(&mut self, records: Vec<u8>, count: u32, stamp: u64) -> Result<(), Error> {
         let ProposalBase { has_commands, sequence, .. } = self.proposal_base()?;
-        if !has_commands
-            && sequence > 0
-            && let Some(first) = self.options.first_command.clone()
-        {
-            self.propose_entry(first, 1, stamp)?;
+        if !has_commands && sequence > 0 {
+            self.propose_promotion(stamp)?;
+            if let Some(first) = self.options.first_command.clone() {
+                self.propose_entry(first, 1, stamp)?;
+            }
         }
         self.propose_entry(records, count, stamp)
+    }
+
+    /// In a history that is an epoch, each leader begins with the promotion, because that of an earlier leader may be
+    /// lost. The engine ignores a repetition.
+    fn propose_promotion(&mut self, stamp: u64) -> Result<(), Error> {
+        let epoch = self.hard_state.facts().history;
+        if !is_epoch(epoch) {
+            return Ok(());
+        }
+        let complete_until = Stamp(self.proposal_base()?.stamp);
+        let cause = PromotionCause::Recovery;
+        let mut record = Vec::new();
+        encode(
+            &Promote { envelope: Envelope::INTERNAL, epoch, cause, complete_until },
+            &mut record,
+        );
+        self.propose_entry(record, 1, stamp)
     }
 
     /// Proposes a batch as one entry, which will be one frame.
@@ -463,6 +483,8 @@ impl Replication for Cluster {
         (known.is_up, known.must_greet) = (is_up, is_up);
         (known.rejection, known.rejected, known.has_appended) = (None, None, false);
         known.links += u64::from(is_up);
+        known.successor_epoch = None;
+        known.is_replaced = false;
         let Some(member) = was.filter(|_| self.pending_ready.is_none()) else { return };
         self.raw.report_unreachable(member);
         if member == self.raw.raft.leader_id && !self.is_leader() {
@@ -487,11 +509,11 @@ impl Replication for Cluster {
         self.propose_removal(node);
     }
 
-    fn recover(&mut self) -> Result<(), Error> {
+    fn recover(&mut self, begins_epoch: bool) -> Result<(), Error> {
         if self.pending_ready.is_some() || self.leader().is_some() {
             return Ok(());
         }
-        let begun = self.begin_history();
+        let begun = self.begin_history(begins_epoch);
         self.record_if_fatal(begun)
     }
 

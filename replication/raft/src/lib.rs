@@ -8,13 +8,15 @@
 //! |---|---|
 //! | `command_log` | the log of this node: writer, flusher, stamps |
 //! | `single_node` | commits without peers |
+//! | `standby_log` | appends the frames of a primary |
+//! | `standby_link` | the connection between a standby and its primary |
 //! | [`cluster`] | commits with Raft: the host's interface, and the processing of raft's `Ready` |
 //! | `members` | member ids, detection of copied folders, the steps by which a node joins |
 //! | `entries` | the log as raft sees it |
 //! | `election` | election timing |
 //! | `proposal_queues` | commands queued at the leader |
 //! | `codec` | the wire format of messages between nodes |
-//! | [`transport`] | the links between nodes: the only sockets |
+//! | [`transport`] | the links between the nodes of a cluster |
 //! | `resolver` | looks host names up without blocking the links |
 //! | [`handshake`] | mutual authentication of nodes, and the decision to encrypt |
 //! | `encryption` | TLS for the links |
@@ -37,6 +39,8 @@ mod resolver;
 #[cfg(test)]
 mod simulation;
 mod single_node;
+mod standby_link;
+mod standby_log;
 pub mod transport;
 
 pub use clock::{Clock, ClockReading, RecordedClock, Stamper, SystemClock, VirtualClock};
@@ -47,6 +51,8 @@ pub use encryption::{Encryption, TlsConfig};
 pub use flush::{Durability, FrameEnd};
 pub use handshake::{LinkKey, LinkRejection};
 pub use single_node::SingleNode;
+pub use standby_link::{LinkCredentials, StandbyLink, StandbyLinkError};
+pub use standby_log::StandbyLog;
 pub use transport::{LinkEvent, Transport, TransportOptions};
 
 use store::Error;
@@ -109,7 +115,10 @@ pub struct MemberStatus {
     pub matched_index: Option<u64>,
     /// The reason why one of the two nodes rejects the other.
     pub rejection: Option<&'static str>,
+    /// It has another history, and neither of the two has taken over from the other.
     pub has_other_history: bool,
+    /// The epoch in which it has taken over from this node's history, by a recovery.
+    pub successor_epoch: Option<u64>,
 }
 
 /// The reason why a batch was not accepted. None of it is in the log: keep it and propose it again.
@@ -172,8 +181,8 @@ pub trait Replication: Send {
     fn remove(&mut self, _node: NodeId) {}
 
     /// After a lost majority: begins a new history from this node's log, in which it is the only voter.
-    /// Nodes without a leader follow it.
-    fn recover(&mut self) -> Result<(), Error> {
+    /// Nodes without a leader follow it. With `begins_epoch`, which needs rules that have epochs, ids skip ahead.
+    fn recover(&mut self, _begins_epoch: bool) -> Result<(), Error> {
         Ok(())
     }
 

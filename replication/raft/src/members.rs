@@ -21,6 +21,16 @@ pub(crate) fn node_of(member: u64) -> NodeId {
     NodeId((member & 0xFF) as u32)
 }
 
+/// A new id for a history. The host supplies `random`.
+pub(crate) fn new_history_id(random: u64, is_epoch: bool) -> u64 {
+    if is_epoch { (random | 2) & !1 } else { random | 1 }
+}
+
+/// Whether a history began with a recovery that is an epoch of the engine too. Its id is even, and is the epoch's.
+pub(crate) fn is_epoch(history: u64) -> bool {
+    history != 0 && history.is_multiple_of(2)
+}
+
 /// Merges the starts in a greeting into `starts`. Returns true if anything changed.
 ///
 /// Each member's highest start is remembered, with its random number.

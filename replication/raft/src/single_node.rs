@@ -16,12 +16,12 @@ use crate::{
 };
 
 /// No election has been held.
-const TERM: u64 = 0;
+pub(crate) const TERM: u64 = 0;
 
 /// **Invariants:** `committed ≤ written ≤ appended`; with `Durability::Sync` also
 /// `committed ≤ durable`.
 pub struct SingleNode {
-    log: CommandLog,
+    pub(crate) log: CommandLog,
     node: NodeId,
     uncommitted_bytes_max: u64,
     committed: FrameEnd,
@@ -180,6 +180,7 @@ impl Replication for SingleNode {
             matched_index,
             rejection,
             has_other_history: false,
+            successor_epoch: None,
         }]
     }
 

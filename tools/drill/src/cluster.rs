@@ -35,6 +35,10 @@ pub enum NodeAction {
     SetClock(i64),
     /// Sets `cluster.encryption` for its next start.
     SetEncryption(Encryption),
+    /// Runs `standby rejoin` on a stopped node, which from its next start on is a standby of that other node.
+    Rejoin {
+        of: usize,
+    },
 }
 
 /// Called while waiting. An error ends the wait.
@@ -98,6 +102,19 @@ pub trait ManagedCluster: DrillCluster {
     /// The name and the base asset of each mirrored symbol.
     fn mirrored(&self) -> &[(String, String)];
 
+    /// Starts nodes that cannot serve without each other, and returns when all do.
+    fn start_together(
+        &mut self,
+        nodes: &[usize],
+        interrupt_check: InterruptCheck<'_>,
+    ) -> Result<()>;
+
+    /// The proxies between the primary's nodes and the standby, if there is one.
+    fn standby_links(&self) -> Option<&Links>;
+
+    /// The data folder of the node with this number.
+    fn folder(&self, node: usize) -> Result<PathBuf>;
+
     /// Starts bots that trade until the nodes stop.
     fn start_bots(&mut self, seed: u64) -> Result<()>;
 }
@@ -117,6 +134,8 @@ pub struct Layout<'a> {
     pub has_feed: bool,
     /// Whether they have FIX ports for order entry.
     pub has_fix: bool,
+    /// Whether one more node is their standby.
+    pub has_standby: bool,
     /// The mirrors of each node; empty for none.
     pub mirrors: &'a [MirrorFlags],
 }

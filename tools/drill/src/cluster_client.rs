@@ -122,7 +122,13 @@ impl ClusterClient {
         status["term"].as_u64().with_context(|| format!("node {number} reports no term"))
     }
 
-    fn admin(&self, number: usize, method: &str, path: &str, body: &Value) -> Result<Value> {
+    pub(crate) fn admin(
+        &self,
+        number: usize,
+        method: &str,
+        path: &str,
+        body: &Value,
+    ) -> Result<Value> {
         let response =
             self.node(number)?.with_timeout(REQUEST_TIMEOUT).admin(method, path, body)?;
         response.success().map_err(|error| anyhow!("{method} /admin/v1/{path}: {error}"))

@@ -266,6 +266,9 @@ impl DrillCluster for ExternalCluster {
             NodeAction::SetEncryption(_) => {
                 bail!("encryption can be switched only on the drill's own nodes")
             }
+            NodeAction::Rejoin { .. } => {
+                bail!("only the drill's own nodes can rejoin as a standby")
+            }
         };
         self.run(node, name, &self.folder)?;
         let (base, deadline) = (&self.client.http[node - 1], Instant::now() + TIMEOUT);

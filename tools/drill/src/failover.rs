@@ -357,7 +357,7 @@ impl<'a> FailoverDrill<'a> {
 }
 
 /// The orders that were sent after `after_us` and accepted at once.
-fn accepted_after(requests: &Requests, after_us: u64) -> impl Iterator<Item = &Request> {
+pub(super) fn accepted_after(requests: &Requests, after_us: u64) -> impl Iterator<Item = &Request> {
     let is_responded =
         |it: &&Request| !it.was_unknown && matches!(it.outcome, OrderOutcome::Accepted { .. });
     requests.since(after_us).filter(is_responded)

@@ -1,6 +1,6 @@
 //! The drill's orders as the nodes' logs record them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
@@ -20,6 +20,8 @@ use crate::requests::OrderKey;
 pub(super) struct Ledger {
     /// The order ids under which each client order id was accepted. More than one is a violation.
     pub(super) orders: HashMap<OrderKey, Vec<u64>>,
+    /// The ids of all trades.
+    pub(super) trades: BTreeSet<u64>,
     pub(super) fix_reports: LoggedReports,
     pub(super) futures: FuturesLog,
     pub(super) mirror: MirrorLog,
@@ -55,6 +57,9 @@ impl Ledger {
             self.fix_reports.observe(&event);
             self.futures.observe(&event);
             self.mirror.observe(&event);
+            if let Event::Trade(trade) = &event {
+                self.trades.insert(trade.trade.0);
+            }
             if let Event::OrderAccepted(accepted) = event
                 && let Some(name) =
                     OrderKey::parse(drill, accepted.request.client_order_id.as_str())

@@ -36,6 +36,7 @@ mod requests;
 mod roles;
 mod scratch;
 mod setup;
+mod standby;
 mod tap;
 mod traders;
 mod verdict;
@@ -55,8 +56,9 @@ pub use cluster::{
 pub use cluster_client::{ClusterClient, NodeStatus};
 pub use fault::{Fault, Faults};
 pub use links::{Links, Rule};
-pub use options::{Connect, DrillBot, Failover, MirrorFlags};
+pub use options::{Connect, DrillBot, DrillStandby, Failover, MirrorFlags};
 pub use setup::Venue;
+pub use standby::standby;
 pub use traders::count as traders_on;
 
 use failover::FailoverDrill;

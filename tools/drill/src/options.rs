@@ -92,6 +92,24 @@ pub struct Failover {
     pub aims: bool,
 }
 
+#[derive(Debug, Args)]
+pub struct DrillStandby {
+    /// Number of nodes of the primary
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
+    pub nodes: u8,
+    /// Delay between the two sites in each direction, in milliseconds
+    #[arg(long, value_name = "MS", default_value_t = 150)]
+    #[arg(value_parser = clap::value_parser!(u64).range(0..=500))]
+    pub delay: u64,
+    /// Orders per second, over all clients
+    #[arg(long, value_name = "RATE", default_value_t = 1_000)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    pub load: u32,
+    /// Write a drill report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
+    #[arg(long, value_name = "FILE")]
+    pub report: Vec<ReportFile>,
+}
+
 /// What the bot is told.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Connect {

@@ -39,6 +39,7 @@ impl Scratch {
             encryption: None,
             has_feed: false,
             has_fix: false,
+            has_standby: false,
             mirrors: &[],
         }
     }

@@ -42,6 +42,7 @@ impl Layers {
             log_format: LogFormat::Text,
             retention_bytes_max: 0,
             cluster: ClusterSettings::default(),
+            standby: node::StandbyConfig::default(),
             admin_token: None,
             gateway: gateway_core::Options::default(),
             idempotency_window_s: 0,

@@ -15,6 +15,7 @@ mod limits;
 mod log;
 mod report;
 mod server;
+mod standby;
 mod synthetic;
 mod threads;
 mod tls;
@@ -33,6 +34,7 @@ pub static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
         threads::SETTINGS,
         limits::SETTINGS,
         cluster::SETTINGS,
+        standby::SETTINGS,
         admin::SETTINGS,
         history::SETTINGS,
         latency::SETTINGS,

@@ -150,7 +150,7 @@ impl Setting {
             (
                 "server.origins" | "cluster.nodes" | "cluster.addresses" | "feed.sources"
                 | "feed.ws_urls" | "feed.rest_urls" | "fanout.topics" | "tls.names" | "demo.extras"
-                | "itch.groups",
+                | "itch.groups" | "standby.of",
                 _,
             ) => {
                 let items: Vec<_> = items(text).map(gateway_core::exchange_info::quoted).collect();

@@ -72,6 +72,7 @@ pub struct Local {
     pub log_format: LogFormat,
     /// The nodes that share the log. It lists none for a single node.
     pub cluster: ClusterSettings,
+    pub standby: node::StandbyConfig,
     /// The token of the admin API. `None` switches that API off.
     pub admin_token: Option<String>,
     /// Limits and switches of the gateway.

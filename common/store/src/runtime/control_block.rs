@@ -1,8 +1,8 @@
 //! The control block: flags shared between a node and its external producers, the processes attached to it.
 //!
 //! ```text
-//!   0        128           256        384     512      520       528    536        544          552      560
-//!   | header | node sleeps | sleepers | rings | starts | is open | disk | snapshot | durability | market | history |
+//!   0        128           256        384     512      520       528    536        544          552      560       568
+//!   | header | node sleeps | sleepers | rings | starts | is open | disk | snapshot | durability | market | history | fenced |
 //! ```
 //! `sleepers` and `rings` have a bit for each slot.
 
@@ -42,6 +42,8 @@ pub enum StatusWord {
     Market,
     /// 1: the node writes a history database.
     History,
+    /// 1: another site has taken over.
+    Fenced,
 }
 
 /// The control block of a runtime folder. Clones share the same memory.

@@ -12,6 +12,10 @@ const HISTORY_GAP_NS: u64 = 24 * 3_600 * SECOND_NS;
 
 /// -2013, or -1008 if this node cannot know.
 pub fn not_found(views: &Views, call: &Call<'_>) -> ApiError {
+    if call.shared.check_is_primary().is_err() {
+        let text = "This standby may lack the newest orders, so it cannot know whether this one exists: query the primary.";
+        return ApiError::new(-1008, text);
+    }
     let known_from = call.account().map(|account| views.accounts.known_from(account));
     let has_gap = known_from
         .is_ok_and(|from| from.0 > 0 && call.now.0 < from.0.saturating_add(HISTORY_GAP_NS));

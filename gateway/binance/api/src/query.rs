@@ -73,6 +73,9 @@ pub(crate) fn submit(
     if is_account_data && host.node.is_leaderless() {
         return Err(ApiError::busy());
     }
+    if is_account_data && let Some(error) = host.stale_site_error() {
+        return Err(error);
+    }
     let mut query =
         Query { endpoint, params, unit, now, caller, is_socket, stale, reply: reply(), used };
     let Some((cluster, caller)) = host.cluster.as_ref().zip(caller).filter(|_| is_account_data)

@@ -94,8 +94,8 @@ impl UserStreams for ListenKeyStreams {
         request: &ListenKeyRequest,
     ) -> Result<String, ApiError> {
         let ListenKeyRequest { action, account, api_key, ref listen_key, .. } = *request;
-        if core.shared.is_cut_off() && action != ListenKeyAction::Close {
-            return Err(ApiError::cut_off());
+        if action != ListenKeyAction::Close {
+            core.shared.check_not_cut_off()?;
         }
         let now = core.shared.system_time();
         let ends = Stamp(now.0.saturating_add(LIFETIME_NS));

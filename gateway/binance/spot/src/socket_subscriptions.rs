@@ -30,9 +30,7 @@ impl UserSubscriptions for SocketSubscriptions {
         let Subscription { outbox, connection, id, unit, sbe, caller, is_of_logon } = subscription;
         let filter = Filter::read(params, &state.market)?;
         let account = may_listen(state, caller)?;
-        if state.shared.is_cut_off() {
-            return Err(ApiError::cut_off());
-        }
+        state.shared.check_not_cut_off()?;
         if id >= SUBSCRIPTION_ID_MAX {
             return Err(ApiError::new(
                 -2042,

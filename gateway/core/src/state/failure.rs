@@ -7,6 +7,10 @@ pub enum Failure {
     Stopping,
     /// Too many requests are pending; nothing was sent.
     Busy,
+    /// This site is a standby; nothing was sent.
+    Standby,
+    /// Another site has taken over; nothing was sent.
+    Fenced,
     /// The command was sent, and its outcome is unknown.
     Unknown,
 }

@@ -6,10 +6,11 @@ use std::time::{Duration, Instant};
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
 use protocol::instrument::AssetName;
 use protocol::{ApiKey, Sequence};
-use status::{ClusterState, CommandTimes, FanoutState, ItchState};
+use status::{ClusterState, CommandTimes, FanoutState, ItchState, Promotion, SiteRole, SiteState};
 
 use super::access::TokenGuard;
 use super::rejections::RejectionCount;
+use crate::error::ApiError;
 
 /// The process around the gateway: secrets, randomness, and the state of the node.
 pub struct Host {
@@ -20,6 +21,8 @@ pub struct Host {
     pub stage_timer: Option<Box<dyn StageTimer>>,
     /// `None` on a single node.
     pub cluster: Option<Box<dyn Cluster>>,
+    /// `None` in a gateway whose node is another process.
+    pub site: Option<Box<dyn SiteControl>>,
     /// `None` if this process mirrors no market, live or recorded.
     pub mirrors: Option<Box<dyn MirrorControl>>,
     /// `None` if no events are published to other machines.
@@ -40,6 +43,7 @@ impl Host {
             store: Box::new(NotStarted),
             stage_timer: None,
             cluster: None,
+            site: None,
             mirrors: None,
             fanout: None,
             itch: None,
@@ -51,6 +55,18 @@ impl Host {
     /// Returns `None` if there is no cluster.
     pub fn cluster_state(&self) -> Option<ClusterState> {
         self.cluster.as_ref()?.state()
+    }
+
+    /// The error for a request about an account, if another site may have changed that long ago.
+    pub fn stale_site_error(&self) -> Option<ApiError> {
+        match self.node.site_role() {
+            SiteRole::Primary => None,
+            SiteRole::Fenced => Some(ApiError::fenced()),
+            SiteRole::Standby => {
+                let site = self.site.as_ref()?;
+                (site.lag()? > site.lag_max()).then(ApiError::standby_behind)
+            }
+        }
     }
 
     /// The fidelity of each mirror; empty without mirrors.
@@ -97,6 +113,8 @@ pub trait NodeStatus: Send + Sync {
     /// Whether there has been no leader for a second, or the node's process has been down for a while. A
     /// command sent now may wait for a long time. The second case also occurs without a cluster.
     fn is_leaderless(&self) -> bool;
+
+    fn site_role(&self) -> SiteRole;
 }
 
 /// The node's logs and snapshots on disk.
@@ -172,6 +190,19 @@ pub trait Cluster: Send + Sync {
     fn is_caught_up(&self, read_id: u64) -> bool;
 }
 
+/// The replication between a primary and its standbys.
+pub trait SiteControl: Send + Sync {
+    fn state(&self) -> SiteState;
+
+    /// `None` unless this is a standby.
+    fn lag(&self) -> Option<Duration>;
+
+    fn lag_max(&self) -> Duration;
+
+    /// Makes this site the primary. It blocks for up to 14 seconds.
+    fn promote(&self, force: bool) -> Result<Promotion, String>;
+}
+
 /// The mirrors of other markets, and the clock of a recorded one.
 pub trait MirrorControl: Send + Sync {
     /// How closely each mirror follows its source.
@@ -229,6 +260,10 @@ impl NodeStatus for NotStarted {
 
     fn is_leaderless(&self) -> bool {
         false
+    }
+
+    fn site_role(&self) -> SiteRole {
+        SiteRole::Primary
     }
 }
 

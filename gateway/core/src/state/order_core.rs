@@ -8,6 +8,7 @@ use protocol::command::{AcknowledgeKeys, MassCancel, SetRules};
 use protocol::event::CommandBegan;
 use protocol::rules::RULES_OPERATIONS;
 use protocol::{AccountId, ApiKey, Command, Event, OrderId, Origin, Record, RejectReason, Stamp};
+use status::SiteRole;
 use tracing::warn;
 
 use super::apis::{ActiveApis, Apis, ClientApi};
@@ -148,6 +149,11 @@ impl OrderCore {
         if shared.is_draining() {
             return Err(Failure::Stopping);
         }
+        match host.node.site_role() {
+            SiteRole::Primary => {}
+            SiteRole::Standby => return Err(Failure::Standby),
+            SiteRole::Fenced => return Err(Failure::Fenced),
+        }
         // Without disk space or a leader the command would get no response until that changes.
         let must_wait = host.node.is_stalled() || host.node.is_leaderless();
         if is_too_many || must_wait {
@@ -271,7 +277,8 @@ impl OrderCore {
     /// because then every connection closes.
     pub fn cancel_on_disconnect(&mut self, protection: &mut DisconnectProtection) {
         let accounts = protection.take();
-        if !self.state.shared.is_draining() && !accounts.is_empty() {
+        let is_primary = self.state.shared.host.node.site_role() == SiteRole::Primary;
+        if is_primary && !self.state.shared.is_draining() && !accounts.is_empty() {
             self.disconnect_cancels.add(accounts, self.state.own_deadline());
             self.disconnect_cancels.send(self.link.as_mut());
         }
@@ -304,7 +311,9 @@ impl OrderCore {
         let (0, Some(cluster)) = (self.index, &self.state.shared.host.cluster) else { return };
         let rules = cluster.common_rules();
         let leads = || cluster.state().is_some_and(|it| it.leader == Some(it.node));
-        if rules > self.state.rules_version && !self.state.shared.is_draining() && leads() {
+        let may_send = !self.state.shared.is_draining()
+            && self.state.shared.host.node.site_role() == SiteRole::Primary;
+        if rules > self.state.rules_version && may_send && leads() {
             // If the ring is full, this is retried in a second.
             let _ = self.link.send(SetRules { envelope: NO_REQUEST, rules }.into());
         }

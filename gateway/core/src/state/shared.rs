@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use parking_lot::{Mutex, MutexGuard};
 use protocol::command::ClientOrderId;
 use protocol::{Sequence, Stamp};
+use status::SiteRole;
 use tokio::sync::Semaphore;
 
 use super::console::Console;
@@ -13,6 +14,7 @@ use super::host::Host;
 use super::limits::Limits;
 use super::link::HistoryLink;
 use super::request_ids::RequestIds;
+use crate::error::ApiError;
 use crate::latency::Latency;
 use crate::options::{Options, Time};
 use crate::request_log::RequestLog;
@@ -116,10 +118,26 @@ impl SharedState {
         self.is_draining.store(true, Ordering::Release);
     }
 
-    /// Whether other nodes could be trading without this one.
+    /// Whether other nodes or another site could be trading without this node.
     pub fn is_cut_off(&self) -> bool {
+        self.check_not_cut_off().is_err()
+    }
+
+    pub fn check_not_cut_off(&self) -> Result<(), ApiError> {
         let Host { cluster, node, .. } = self.host.as_ref();
-        cluster.is_some() && (node.is_leaderless() || node.is_stalled())
+        if cluster.is_some() && (node.is_leaderless() || node.is_stalled()) {
+            return Err(ApiError::cut_off());
+        }
+        self.host.stale_site_error().map_or(Ok(()), Err)
+    }
+
+    /// Fails unless this site takes orders.
+    pub fn check_is_primary(&self) -> Result<(), ApiError> {
+        match self.host.node.site_role() {
+            SiteRole::Primary => Ok(()),
+            SiteRole::Standby => Err(ApiError::standby()),
+            SiteRole::Fenced => Err(ApiError::fenced()),
+        }
     }
 
     /// Generates a client order id for an order that has none.

@@ -169,8 +169,9 @@ impl BinanceSession {
         let (role, stamp) = (self.client.role, core.state.now());
         let encoding = encoding::of_logon(message, role)?;
         let logon = Logon::check(core, role, message, body, self.has_sbe_requests)?;
-        if core.state.shared.is_cut_off() && role != Role::MarketData {
-            return Err(ApiError::cut_off().into());
+        if role != Role::MarketData {
+            core.state.shared.check_is_primary()?;
+            core.state.shared.check_not_cut_off()?;
         }
         let counts_attempts = logon.is_limited
             && (!self.client.is_local || core.state.shared.options.connects_count_local);

@@ -62,6 +62,8 @@ impl TradingSession {
         admitted: Admitted,
         logon: &Logon<'_>,
     ) -> Result<TradingSession, String> {
+        let is_primary = core.state.shared.check_is_primary();
+        is_primary.map_err(|error| format!("{} {}", error.code, error.message))?;
         if core.state.rules_version < RULES_FIX {
             return Err(
                 "Standard FIX is available once every node of the cluster is upgraded.".into()

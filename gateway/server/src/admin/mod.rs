@@ -21,6 +21,7 @@ mod requests;
 mod revert;
 mod risk;
 mod rules;
+mod standby;
 mod venue;
 mod web_ui;
 
@@ -43,6 +44,7 @@ use gateway_faults::{Faults, handle_admin};
 use protocol::TransferDirection;
 pub(crate) use request::send;
 use request::{Admin, AdminResult, rejection};
+pub(crate) use standby::write_site;
 
 /// A request from a throttled address waits at most this long for its token check.
 const THROTTLE_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -238,6 +240,8 @@ impl Admin<'_> {
             ("POST", ["cluster", "kill"]) => self.kill().await,
             ("POST", ["cluster", "leader"]) => self.lead().await,
             ("POST", ["cluster", "remove"]) => self.remove_node().await,
+            ("GET", ["standby"]) => self.standby(),
+            ("POST", ["standby", "promote"]) => self.promote().await,
             ("POST", ["snapshot"]) => self.snapshot(),
             ("GET", ["checkpoints"]) => self.checkpoints(),
             ("POST", ["checkpoints"]) => self.add_checkpoint(),

@@ -9,9 +9,12 @@ use status::MemberState;
 
 use super::cluster::{state_of, wait_until};
 use super::request::{AdminResult, object, read_body, rejection};
+use super::standby::write_promotion;
 
 /// Long enough for an election between distant nodes.
 const TIMEOUT: Duration = Duration::from_secs(8);
+/// A new leader logs the promotion with its first tick.
+const PROMOTION_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -89,13 +92,22 @@ pub(super) async fn recover(host: &Host, body: &[u8]) -> AdminResult {
         let text = format!(
             "node {node} has the longest log of those that respond, but node {unknown} may have a longer \
              one, or still be trading. Start what you can and try again. If that is lost for good, \
-             repeat with --force, and never start it on its old folder"
+             repeat with --force"
         );
         return Err(rejection(409, text));
     }
+    let last_promotion = || host.site.as_ref()?.state().promotion;
+    let before = last_promotion();
     host.cluster.iter().for_each(|cluster| cluster.recover_at(node));
     if !wait_until(TIMEOUT, || host.cluster_state().is_some_and(|it| it.leader.is_some())).await {
         return Err(rejection(504, format!("node {node} does not lead yet: its log says why")));
     }
-    Ok(object(|json| json.number_field("node", node)))
+    // A cluster with older rules has no epochs, so this may time out.
+    wait_until(PROMOTION_TIMEOUT, || last_promotion() != before).await;
+    Ok(object(|json| {
+        json.number_field("node", node);
+        if let Some(promotion) = last_promotion().filter(|promotion| Some(*promotion) != before) {
+            json.object_field("promotion", |json| write_promotion(&promotion, json));
+        }
+    }))
 }

@@ -51,6 +51,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "chart.js" SCRIPT,
     "clients.js" SCRIPT,
     "cluster.js" SCRIPT,
+    "standby.js" SCRIPT,
     "faults.js" SCRIPT,
     "faults-view.js" SCRIPT,
     "price-move.js" SCRIPT,

@@ -8,10 +8,12 @@ use std::time::Duration;
 use binance_api::Api;
 use gateway_core::json::Json;
 use gateway_core::options::Options;
-use gateway_core::state::ViewCore;
+use gateway_core::state::{Host, ViewCore};
 use gateway_faults::Faults;
 use protocol::{InstrumentStatus, Record, Stamp, command::Tick};
-use status::{ClusterState, MemberState};
+use status::{ClusterState, MemberState, SiteRole};
+
+use crate::admin::write_site;
 
 /// The sampling interval. Each sample counts the commands since the previous one.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -39,6 +41,14 @@ pub(crate) async fn follow(spot: Arc<Api>, faults: Option<Arc<Faults>>) {
         let cluster = gateway.host.cluster_state();
         let active_faults = faults.as_ref().map(|it| it.active_rules().len() as u64);
         watch.sample(&gateway.views(), &spot, cluster, active_faults, &gateway.options);
+    }
+}
+
+/// An exchange that has nothing to do with another site leaves the field out.
+fn write_sites(json: &mut Json, host: &Host) {
+    let Some(site) = host.site.as_ref().map(|site| site.state()) else { return };
+    if site.role != SiteRole::Primary || site.standbys.is_some() || site.is_split {
+        json.object_field("site", |json| write_site(&site, json));
     }
 }
 
@@ -126,7 +136,10 @@ impl Watch {
             self.samples = 0;
             let sequence = core.views.sequence.0;
             spot.streams.market.lock().publish_state(|json| {
-                json.object(|json| self.write(json, sequence, cluster.as_ref(), options));
+                json.object(|json| {
+                    self.write(json, sequence, cluster.as_ref(), options);
+                    write_sites(json, &core.views.host);
+                });
             });
         }
     }

@@ -167,7 +167,7 @@ impl Links {
         transport.set_rules(flags.rules.load(Ordering::Relaxed));
         let (now, mut echoes) = (Instant::now(), Vec::new());
         transport.receive(|node, event| match event {
-            LinkEvent::Message([RECOVER]) => recover(log),
+            LinkEvent::Message([RECOVER]) => recover(log, flags),
             LinkEvent::Message(message) if StatusExchange::is_status_message(message) => {
                 if let Some(text) = StatusExchange::announcement(message)
                     && let Some(mut all) = try_lock(&cluster_status.shared.announcements)
@@ -339,9 +339,9 @@ impl Links {
 }
 
 /// Begins a new history from this node's log, unless there is a leader again.
-pub(super) fn recover(log: &mut dyn Replication) -> Result<(), store::Error> {
+pub(super) fn recover(log: &mut dyn Replication, flags: &Flags) -> Result<(), store::Error> {
     if log.status().leadership.leader.is_none() {
         warn!("an operator recovers the cluster: it goes on from this node's log");
     }
-    log.recover()
+    log.recover(flags.rules.load(Ordering::Relaxed) >= protocol::rules::RULES_EPOCHS)
 }

@@ -1,4 +1,4 @@
-//! `DIR/fetched`: a snapshot received from another node, because this node's log was too far behind.
+//! `DIR/fetched`: a snapshot that a cluster member or a standby has received, because its log was too far behind.
 //!
 //! ```text
 //!   0                  512              1024
@@ -49,7 +49,7 @@ pub(crate) fn export_with_history(
     data_dir: &DataDir,
     first_index: u64,
 ) -> Result<Option<Vec<u8>>> {
-    let identity = HardStateFile::peek(storage.as_ref(), &data_dir.durable)?.identity;
+    let identity = Durable::peek(storage.as_ref(), &data_dir.durable)?.identity;
     let views = Snapshots::open(Arc::clone(storage), &data_dir.views, identity)?;
     let newest = views.newest_good(u64::MAX, |facts| facts.index + 1 >= first_index)?;
     let Some((facts, history)) = newest.good else { return Ok(None) };
@@ -76,8 +76,11 @@ fn export_snapshot(
     last: u64,
     wanted: impl Fn(&SnapshotFacts) -> bool,
 ) -> Result<Option<Vec<u8>>> {
-    let hard_state = HardStateFile::peek(storage.as_ref(), &data_dir.durable)?;
     let durable = Durable::peek(storage.as_ref(), &data_dir.durable)?;
+    let hard_state = match durable.cluster {
+        Some(_) => HardStateFile::peek(storage.as_ref(), &data_dir.durable)?,
+        None => HardStateFacts { identity: durable.identity, ..HardStateFacts::default() },
+    };
     let snapshots = Snapshots::open(Arc::clone(storage), &data_dir.snapshots, hard_state.identity)?;
     Ok(snapshots.newest_good(last, wanted)?.good.map(|(facts, state)| {
         let slots = [facts_file::to_bytes(&hard_state), facts_file::to_bytes(&durable)].concat();
@@ -184,6 +187,9 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
         "{} is of another cluster: remove it",
         path.display()
     );
+    let in_cluster = options.cluster_config.is_some();
+    let term = if in_cluster { facts.term } else { crate::copy::TERM };
+    let facts = SnapshotFacts { term, ..facts };
     storage.create_directory(&data_dir.log)?;
     for kind in [LogKind::Commands, LogKind::Events] {
         // Newest first, so that a crash in between leaves a valid log.
@@ -200,9 +206,11 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
         if !history_files.is_empty() {
             SavedFiles::write_copies(&data_dir.views, shared.identity.cluster, history_files)?;
         }
-        views.write(&SnapshotFacts { identity: shared.identity, ..facts }, history)?;
+        views.write(&SnapshotFacts { identity: shared.identity, term, ..facts }, history)?;
     }
-    adopt_history(shared, &hard_state)?;
+    if in_cluster {
+        adopt_history(shared, &hard_state)?;
+    }
     begin_logs(shared, options, &facts)?;
     let committed = ClusterFacts {
         committed_index: facts.index,
@@ -215,7 +223,7 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
         index: facts.index,
         position: facts.commands_position,
         events_position: facts.events_position,
-        cluster: Some(committed),
+        cluster: in_cluster.then_some(committed),
         ..DurableFacts::default()
     };
     match Durable::exists(storage.as_ref(), &data_dir.durable)? {

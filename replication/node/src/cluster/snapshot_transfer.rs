@@ -80,7 +80,7 @@ pub(crate) struct SnapshotSource {
 
 impl SnapshotSource {
     /// A snapshot that reaches `first_index`, with its history. If there is none, a new one is made.
-    fn state(&self, first_index: Option<u64>) -> Result<Vec<u8>> {
+    pub(crate) fn state(&self, first_index: Option<u64>) -> Result<Vec<u8>> {
         let SnapshotSource { storage, data_dir, request_snapshot } = self;
         if let Some(first_index) = first_index {
             let deadline = Instant::now() + NEW_SNAPSHOT_TIMEOUT;

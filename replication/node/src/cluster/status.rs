@@ -52,13 +52,18 @@ pub(crate) type Hashes = VecDeque<StateHash>;
 /// The health reports of the other nodes.
 pub(crate) type Others = BTreeMap<NodeId, Health>;
 
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl ClusterStatus {
     pub fn view(&self) -> ClusterView {
         lock(&self.shared.view).clone()
+    }
+
+    /// The part of the view that is about this node's log.
+    pub(crate) fn log_status(&self) -> replication::Status {
+        lock(&self.shared.view).status
     }
 
     /// The latest health reports of the other nodes.

@@ -33,6 +33,8 @@ pub(crate) struct StatusPublisher {
     gap: Option<LogGap>,
     /// Since when another node has had more mirrored sources than this leader.
     outdone_since: Option<Instant>,
+    /// The epoch of a recovered node that has taken over from this cluster.
+    successor_epoch: Option<u64>,
 }
 
 impl StatusPublisher {
@@ -54,6 +56,7 @@ impl StatusPublisher {
             refreshed_at: now,
             gap,
             outdone_since: None,
+            successor_epoch: None,
         }
     }
 
@@ -70,12 +73,15 @@ impl StatusPublisher {
             self.requested = requested;
             log.request_read_index(requested);
         }
+        if let Some(successor) = self.successor_epoch.take() {
+            flags.site.fence_for(successor);
+        }
         let request = try_lock(&shared.request).and_then(|mut request| request.take());
         match request.or_else(|| self.successor(flags).map(Request::HandOver)) {
             // The requester sees from the next leader whether the transfer worked.
             Some(Request::HandOver(node)) => drop(log.lead(node)),
             Some(Request::Remove(node)) => log.remove(node),
-            Some(Request::RecoverAt(node)) if node == links.config().id() => recover(log)?,
+            Some(Request::RecoverAt(node)) if node == links.config().id() => recover(log, flags)?,
             Some(Request::RecoverAt(node)) => links.request_recovery(node),
             None => {}
         }
@@ -160,6 +166,7 @@ impl StatusPublisher {
         if is_new_leader || now.duration_since(self.refreshed_at) >= REFRESH_INTERVAL {
             self.refreshed_at = now;
             view.members = log.members();
+            self.successor_epoch = view.members.iter().find_map(|member| member.successor_epoch);
             self.logger.log_members(&view, now);
             links.complete(&mut view);
             self.cluster_status

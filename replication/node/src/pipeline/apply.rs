@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result};
 use engine::Engine;
+use protocol::epoch::Fenced;
 use store::{CursorKind, Cursors, Reader, SnapshotFacts};
 
 use super::disk_full::stalls;
@@ -32,6 +33,8 @@ pub struct Apply {
     flags: Arc<Flags>,
     /// The version of the rules at the last check.
     rules: u32,
+    /// The epoch and the fence that other threads have been told.
+    epoch: (u64, Option<Fenced>),
     /// The disk is full: nothing is applied until what was emitted can be written.
     is_stalled: bool,
     /// Records stage times. `None` if latency is not measured.
@@ -58,6 +61,7 @@ impl Apply {
             halt,
             flags: Arc::clone(&shared.flags),
             rules,
+            epoch: (0, None),
             is_stalled: false,
             times: None,
         }
@@ -182,11 +186,18 @@ impl Apply {
         Ok(())
     }
 
-    fn publish_applied(&self) {
+    fn publish_applied(&mut self) {
+        let epochs = self.engine.epochs();
+        if self.epoch != (epochs.current(), epochs.fence) {
+            self.epoch = (epochs.current(), epochs.fence);
+            self.flags.site.publish_epochs(epochs);
+        }
         self.executed.publish(self.engine.gateways());
         self.flags.rules.store(self.engine.rules(), Ordering::Relaxed);
         let sequence = self.engine.last_sequence().0;
         self.cursors.publish(CursorKind::Applied, self.commands.position(), sequence);
+        let events_hash = || (!self.is_stalled).then(|| self.events.hash());
+        self.flags.site.publish_progress(&self.engine, events_hash);
     }
 
     /// Each version of the rules begins with a snapshot, so that a build without the older one can

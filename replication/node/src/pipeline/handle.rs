@@ -137,9 +137,15 @@ impl NodeHandle {
         self.flags.is_data_missing.load(Ordering::Relaxed)
     }
 
-    /// Whether this node and another one follow different leaders, with different histories.
+    /// Whether another node or site trades too, on a log that has diverged from this one.
     pub fn is_split(&self) -> bool {
-        self.cluster_status.as_ref().is_some_and(ClusterStatus::is_split)
+        self.flags.site.is_split.load(Ordering::Relaxed)
+            || self.cluster_status.as_ref().is_some_and(ClusterStatus::is_split)
+    }
+
+    #[inline]
+    pub fn site_role(&self) -> status::SiteRole {
+        self.flags.site.role()
     }
 
     /// Tells the other nodes that this one serves history from a database.

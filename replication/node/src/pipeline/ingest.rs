@@ -9,6 +9,7 @@ use protocol::command::SkipCommand;
 use protocol::{Envelope, Sequence};
 use replication::{Clock, Leadership, ProposeError, Replication, Status};
 use sequencer::Sequencer;
+use status::SiteRole;
 use store::ring::Consumer;
 use store::runtime::CursorPosition;
 use store::{CursorKind, Cursors};
@@ -114,7 +115,15 @@ impl Ingest {
     /// Adds a producer's ring.
     pub fn attach(&mut self, consumer: Consumer) {
         assert!(self.external_rings.is_none(), "the rings of external producers come last");
-        self.sequencer.attach(consumer);
+        // A command of its own would end a standby's copy of the log.
+        if self.flags.site.role() != SiteRole::Standby {
+            self.sequencer.attach(consumer);
+        }
+    }
+
+    /// Moves the frames of the primary, a fence or a promotion into the log.
+    pub(crate) fn deliver_from_site(&mut self) -> Result<()> {
+        self.flags.site.deliver(self.replication.as_mut())
     }
 
     pub(crate) fn attach_external_rings(&mut self, external_rings: ExternalRings) {
@@ -166,6 +175,10 @@ impl Ingest {
         }
         if !self.is_stalled {
             self.replication.tick(now)?;
+            if self.flags.site.has_work() {
+                self.deliver_from_site()?;
+                proposed = true;
+            }
             if self.flags.is_skip_requested.load(Ordering::Acquire) {
                 self.propose_skip(now.monotonic)?;
             }
@@ -234,6 +247,7 @@ impl Ingest {
     pub(crate) fn has_work(&self) -> bool {
         let waits_for_others = self.is_held_back && self.links.is_some();
         self.sequencer.has_work() && !waits_for_others
+            || self.flags.site.has_work() && !self.is_stalled
             || self.external_rings.as_ref().is_some_and(ExternalRings::has_new)
     }
 

@@ -36,8 +36,8 @@ pub struct RunningNode {
     snapshots: Option<JoinHandle<Result<()>>>,
     watchdog: JoinHandle<Result<()>>,
     folder_watch: FolderWatch,
-    shared: Shared,
-    cluster_status: Option<ClusterStatus>,
+    pub(crate) shared: Shared,
+    pub(crate) cluster_status: Option<ClusterStatus>,
 }
 
 enum Stages {

@@ -9,7 +9,7 @@ use protocol::command::{Envelope, GatewayJoined, Origin};
 use protocol::rules::LEADER_SLOT;
 use replication::{
     ClockReading, Cluster, ClusterOptions, CommandLogOptions, CommandLogSyncer, Durability,
-    LinkKey, Replication, SingleNode,
+    LinkKey, Replication, SingleNode, StandbyLog,
 };
 use store::Tail;
 use store::recovery::Recovery;
@@ -76,8 +76,15 @@ impl CommandLog {
     }
 
     /// `recorded_from` is the value of the clock's method of that name.
-    pub(crate) fn into_replication(self, recorded_from: Option<u64>) -> Box<dyn Replication> {
+    pub(crate) fn into_replication(
+        self,
+        recorded_from: Option<u64>,
+        is_standby: bool,
+    ) -> Box<dyn Replication> {
         match self {
+            CommandLog::SingleNode(single_node) if is_standby => {
+                Box::new(StandbyLog::new(*single_node))
+            }
             CommandLog::SingleNode(mut single_node) => {
                 recorded_from.into_iter().for_each(|from| single_node.follow_recording(from));
                 single_node

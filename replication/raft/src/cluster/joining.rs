@@ -27,7 +27,8 @@ use crate::entries::{Entries, RaftStorage};
 use crate::fault_injection::{Fault, FaultInjector};
 use crate::flush::Durability;
 use crate::members::{
-    check_greeting, is_own_folder_a_copy, learn_starts, new_member_id, next_change, node_of,
+    check_greeting, is_epoch, is_own_folder_a_copy, learn_starts, new_history_id, new_member_id,
+    next_change, node_of,
 };
 
 /// A learner within this distance of the end of the log is promoted to voter.
@@ -72,7 +73,7 @@ impl Cluster {
             CommandLog::open(shared, log_directory, durable_directory, &options.log, now)?;
         let mut random = Random::new(options.random);
         let mut hard_state = open_hard_state(storage.as_ref(), durable_directory, &options.log)?;
-        let facts = new_history(&log, *hard_state.facts(), &mut random)?;
+        let facts = new_history(&log, *hard_state.facts(), &mut random, false)?;
         let (boot_id, is_intact) =
             (options.log.boot_id, options.log.durability != Durability::Memory);
         hard_state.store(&HardStateFacts {
@@ -115,7 +116,7 @@ impl Cluster {
             facts = with_new_member_id(facts, &mut random);
             if was_only_voter {
                 // It was the only voter, so no other node has more of this log.
-                facts = new_history(&log, facts, &mut random)?;
+                facts = new_history(&log, facts, &mut random, false)?;
             }
         }
         facts.own.number += 1;
@@ -179,6 +180,12 @@ impl Cluster {
             self.join(theirs)?;
             hard_state = *self.hard_state.facts();
         }
+        let peer = self.peers.entry(from).or_default();
+        let has_taken_over =
+            is_epoch(theirs.history) && theirs.former_history == hard_state.history;
+        peer.successor_epoch = has_taken_over.then_some(theirs.history);
+        peer.is_replaced =
+            is_epoch(hard_state.history) && hard_state.former_history == theirs.history;
         let ClusterFacts { members_index, members, .. } = self.facts;
         match check_greeting(&hard_state, members_index, &members, theirs) {
             Err(PeerRejection::Copy) if accepts_copies => {}
@@ -253,13 +260,13 @@ impl Cluster {
         if !had_vote || !members.voters().all(|voter| voter == lost || gives_way(node_of(voter))) {
             return Ok(());
         }
-        self.begin_history()
+        self.begin_history(false)
     }
 
     /// Makes this node the only voter of a new history that continues its log.
-    pub(super) fn begin_history(&mut self) -> Result<(), Error> {
+    pub(super) fn begin_history(&mut self, is_epoch: bool) -> Result<(), Error> {
         let log = &self.raw.store().0.as_deref().ok_or(Error::Stopped)?.log;
-        let facts = new_history(log, *self.hard_state.facts(), &mut self.random)?;
+        let facts = new_history(log, *self.hard_state.facts(), &mut self.random, is_epoch)?;
         self.hard_state.store(&facts)?;
         finish_bootstrap(log, &mut self.hard_state)?;
         self.facts = log.facts().cluster.unwrap_or_default();
@@ -446,12 +453,14 @@ fn new_history(
     log: &CommandLog,
     facts: HardStateFacts,
     random: &mut Random,
+    is_epoch: bool,
 ) -> Result<HardStateFacts, Error> {
     log.make_durable()?;
     let former_history = facts.history;
     let facts = with_new_member_id(facts, random);
-    let (history, founder, founded_index) =
-        (random.number() | 1, facts.own.member, log.tail().index);
+    let history = new_history_id(random.number(), is_epoch);
+    let founder = facts.own.member;
+    let founded_index = log.tail().index;
     assert_ne!(history, former_history, "a new history has a name of its own");
     let is_beginning = true;
     Ok(HardStateFacts { history, founder, founded_index, former_history, is_beginning, ..facts })

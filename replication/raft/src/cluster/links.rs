@@ -128,7 +128,10 @@ impl Cluster {
                 is_linked: node == self.node || peer.is_up && peer.member.is_some(),
                 matched_index: progress.map(|progress| progress.matched),
                 rejection: peer.rejection.map(PeerRejection::as_str),
-                has_other_history: peer.rejection == Some(PeerRejection::OtherHistory),
+                has_other_history: peer.rejection == Some(PeerRejection::OtherHistory)
+                    && peer.successor_epoch.is_none()
+                    && !peer.is_replaced,
+                successor_epoch: peer.successor_epoch,
             }
         };
         nodes.into_iter().map(of).collect()

@@ -25,6 +25,10 @@ pub(super) struct Peer {
     /// The start of the peer's process to which a rejection has yet to be sent.
     pub(super) rejected: Option<store::ProcessStart>,
     pub(super) rejection: Option<PeerRejection>,
+    /// The epoch in which its history has taken over from ours.
+    pub(super) successor_epoch: Option<u64>,
+    /// Our history has taken over from the peer's.
+    pub(super) is_replaced: bool,
 }
 
 impl Peer {

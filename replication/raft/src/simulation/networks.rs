@@ -84,7 +84,7 @@ fn after_two_lost_disks_nobody_leads_until_the_third_log_is_recovered() {
         world.oracle.reset();
         world.steps(1_000).unwrap();
         assert_eq!(world.leader(), None);
-        at(&mut world, survivor).recover().unwrap();
+        at(&mut world, survivor).recover(false).unwrap();
         until(&mut world, 3_000, "three votes", |world| world.hosts.iter().all(Host::has_vote));
         wait_for_responses(&mut world, 1_000);
         heal_and_check(world);

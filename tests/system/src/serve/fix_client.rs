@@ -145,6 +145,14 @@ impl Client {
         self.write(&message);
     }
 
+    /// The number of the next message, which stays unread.
+    pub(super) fn peek_number(&mut self) -> u32 {
+        while self.messages.is_empty() {
+            self.read();
+        }
+        value(&self.messages[0], 34).parse().unwrap()
+    }
+
     /// Asserts that the next message has these fields, and returns it. Decimals match without trailing zeros.
     #[track_caller]
     pub(super) fn expect(&mut self, pattern: &str) -> String {

@@ -73,6 +73,7 @@ mod sessions;
 mod shutdown;
 mod socket;
 mod sockets;
+mod standby;
 mod tls;
 mod top;
 mod under_load;

@@ -50,6 +50,21 @@ fn killed_nodes_lose_nothing_and_a_drill_leaves_nothing_behind() {
     assert_eq!(left, 1, "more than the report is left");
 }
 
+#[test]
+fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
+    let folder = tempfile::tempdir().unwrap();
+    let report = folder.path().join("report.json");
+    let mut drill = outcry(folder.path(), &["drill", "standby", "--nodes", "3", "--load", "200"]);
+    let ended = drill.arg("--report").arg(&report).output().unwrap();
+    let said = String::from_utf8_lossy(&ended.stderr);
+    assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
+    let report: Value = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
+    for check in ["lost.json", "reported loss", "ids", "switchover", "logs"] {
+        assert_eq!(result_of(&report, check), Some("passed"), "{report}");
+    }
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1, "more than the report is left");
+}
+
 /// Runs one fault once, and requires that the drill passes. Returns the fault's part of the report.
 #[track_caller]
 fn passed_drill(fault: &str) -> Value {

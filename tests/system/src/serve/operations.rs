@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use drill::{Links, Rule};
 use outcry::copies;
 use sdk::Signal;
 use serde_json::json;
@@ -9,7 +10,7 @@ use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{copy_key, is_ready, start_all, three};
+use super::cluster::{begin, copy_key, is_ready, peer_addresses, setting, start_all, three};
 use super::http::Http;
 
 const SYMBOL: &str = "LTCUSDT";
@@ -88,29 +89,77 @@ fn no_order_is_acknowledged_while_the_data_folder_is_missing() {
 }
 
 #[test]
-fn two_histories_stop_trading_until_one_is_given_up() {
+fn a_forced_recovery_reuses_no_id_and_fences_the_old_nodes_when_they_return() {
     let folder = tempfile::tempdir().unwrap();
     let (settings, mut servers) = three(folder.path(), |it| it);
+    let key = servers[0].key("demo-a", &["TRADE", "USER_DATA", "UNLIMITED"]);
+    let order_id = |server: &Server| {
+        let reply = Trader::new(server, &key).limit(SYMBOL, "BUY", "1", "90");
+        reply.json()["orderId"].as_u64()
+    };
     let mut alone = servers.pop().unwrap();
     drop(servers);
-    until("a forced recovery", || {
-        alone.admin("POST", "cluster/recover", &json!({"force": true})).status == 200
+    let recovered = until("a forced recovery", || {
+        let reply = alone.admin("POST", "cluster/recover", &json!({"force": true}));
+        (reply.status == 200).then(|| reply.json())
     });
+    assert!(recovered["promotion"]["idGap"].as_u64() > Some(0), "{recovered}");
     until("it leads", || is_ready(&alone));
     alone.process.signal(Signal::STOP);
-    let kept = start_all(&settings[..2]);
-    until("they have a leader", || kept.iter().all(is_ready));
-    let mut trader = kept[0].trader("demo-a");
+    let old = start_all(&settings[..2]);
+    let lost = until("an order on the old side", || order_id(&old[0]));
     alone.process.signal(Signal::CONT);
-    for server in kept.iter().chain([&alone]) {
+    for server in &old {
+        wait_for(server, "/readyz", "fenced:");
+        assert_eq!(order_id(server), None);
+    }
+    assert!(until("an order on the new side", || order_id(&alone)) > lost);
+
+    drop(old);
+    for setting in &settings[..2] {
+        fs::remove_dir_all(setting.data()).unwrap();
+        copy_key(&settings[2], setting);
+    }
+    let emptied = start_all(&settings[..2]);
+    until("all are ready", || emptied.iter().chain([&alone]).all(is_ready));
+    until("an order", || order_id(&emptied[0]));
+}
+
+#[test]
+fn two_forced_recoveries_stop_trading_until_one_is_given_up() {
+    let folder = tempfile::tempdir().unwrap();
+    let addresses = peer_addresses();
+    let sockets = Vec::from_iter(addresses.iter().map(|address| address.parse().unwrap()));
+    let links = Links::open(&sockets).unwrap();
+    let settings = [1, 2, 3].map(|node| {
+        let mut peers = [1, 2, 3].map(|peer| links.proxy_address(node, peer));
+        peers[node - 1].clone_from(&addresses[node - 1]);
+        setting(folder.path(), node, &peers)
+    });
+    begin(&settings);
+    let mut servers = start_all(&settings);
+    until("three votes", || servers.iter().all(is_ready));
+    let key = servers[0].key("demo-a", &["TRADE", "USER_DATA", "UNLIMITED"]);
+    let given_up = servers.remove(2);
+    let kept = servers.remove(0);
+    drop(servers);
+    links.set(3, Rule::Held, Rule::Held);
+    for server in [&kept, &given_up] {
+        until("a forced recovery", || {
+            server.admin("POST", "cluster/recover", &json!({"force": true})).status == 200
+        });
+    }
+    links.heal();
+    for server in [&kept, &given_up] {
         wait_for(server, "/readyz", "split:");
         wait_for(server, "/metrics", "\noutcry_cluster_split 1");
     }
+    let mut trader = Trader::new(&kept, &key);
     until("a rejection", || trader.limit(SYMBOL, "BUY", "1", "90").json()["code"] == -1008);
-    drop(alone);
+    drop(given_up);
     fs::remove_dir_all(settings[2].data()).unwrap();
     copy_key(&settings[0], &settings[2]);
     let emptied = settings[2].start();
-    until("all are ready", || kept.iter().chain([&emptied]).all(is_ready));
+    until("both are ready", || [&kept, &emptied].into_iter().all(is_ready));
     until("an order", || trader.limit(SYMBOL, "BUY", "1", "90").status == 200);
 }

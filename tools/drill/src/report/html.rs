@@ -8,7 +8,7 @@ use crate::fault::FailoverTarget;
 use crate::roles::Role;
 use crate::verdict::{Check, Verdict};
 
-const STYLE: &str = include_str!("page.css");
+pub(crate) const STYLE: &str = include_str!("page.css");
 /// This many labels of the time axis fit on a phone.
 const TICKS_MAX: u64 = 5;
 const ROLES: [Role; 4] = [Role::Leader, Role::Follower, Role::Learner, Role::Unreachable];
@@ -114,6 +114,13 @@ fn table(report: &Report, enforce_targets: bool) -> String {
 }
 
 fn checks(report: &Report) -> String {
+    if report.checks.is_empty() {
+        return String::new();
+    }
+    format!("<h2>Other checks</h2>\n{}", check_list(&report.checks))
+}
+
+pub(crate) fn check_list(checks: &[Check]) -> String {
     let item = |Check { name, verdict }: &Check| {
         let class = match verdict {
             Verdict::Passed(_) => "good",
@@ -123,11 +130,7 @@ fn checks(report: &Report) -> String {
         let (result, details) = (verdict.as_str(), escaped(&verdict.details().join("; ")));
         format!("<dt><span class=\"state {class}\">{name}: {result}</span><dd>{details}")
     };
-    let items: String = report.checks.iter().map(item).collect();
-    match items.is_empty() {
-        true => items,
-        false => format!("<h2>Other checks</h2>\n<dl class=\"checks\">{items}</dl>\n"),
-    }
+    format!("<dl class=\"checks\">{}</dl>\n", String::from_iter(checks.iter().map(item)))
 }
 
 fn timelines(report: &Report) -> String {

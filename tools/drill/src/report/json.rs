@@ -23,7 +23,7 @@ pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
     format!("{document:#}\n")
 }
 
-fn check(Check { name, verdict }: &Check) -> Value {
+pub(crate) fn check(Check { name, verdict }: &Check) -> Value {
     json!({ "name": name, "result": verdict.as_str(), "details": verdict.details() })
 }
 

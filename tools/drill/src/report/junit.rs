@@ -19,8 +19,24 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
     if report.is_interrupted {
         cases.push(("all runs".to_owned(), 0, vec!["the drill was interrupted".to_owned()]));
     }
+    let slowest = report.rows.iter().map(|row| row.first_us[2]).max().unwrap_or(0);
+    let summary = format!("slowest first answer: {} ms", milliseconds(slowest));
+    document("outcry drill failover", cases, &report.checks, &summary)
+}
+
+pub(crate) fn of_checks(name: &str, checks: &[Check], summary: &str) -> String {
+    document(name, Vec::new(), checks, summary)
+}
+
+/// Each case has its name, its time in milliseconds, and its failures.
+fn document(
+    suite: &str,
+    mut cases: Vec<(String, u64, Vec<String>)>,
+    checks: &[Check],
+    summary: &str,
+) -> String {
     let mut skipped = Vec::new();
-    for Check { name, verdict } in &report.checks {
+    for Check { name, verdict } in checks {
         match verdict {
             Verdict::LeftOut(reason) => skipped.push((name, escaped(reason))),
             _ => cases.push(((*name).to_owned(), 0, verdict.failures().to_vec())),
@@ -29,7 +45,7 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
     let failed = cases.iter().filter(|(_, _, failures)| !failures.is_empty()).count();
     let mut text = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-         <testsuite name=\"outcry drill failover\" tests=\"{}\" failures=\"{failed}\">\n",
+         <testsuite name=\"{suite}\" tests=\"{}\" failures=\"{failed}\">\n",
         cases.len() + skipped.len()
     );
     for (name, time_ms, failures) in cases {
@@ -48,7 +64,5 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
             "  <testcase name=\"{name}\">\n    <skipped message=\"{reason}\"/>\n  </testcase>\n"
         );
     }
-    let slowest = report.rows.iter().map(|row| row.first_us[2]).max().unwrap_or(0);
-    let summary = format!("slowest first answer: {} ms", milliseconds(slowest));
-    text + &format!("  <system-out>{summary}</system-out>\n</testsuite>\n")
+    text + &format!("  <system-out>{}</system-out>\n</testsuite>\n", escaped(summary))
 }

@@ -1,8 +1,8 @@
 //! The report of a drill: a row for each kind of fault, and its output formats.
 
-mod html;
-mod json;
-mod junit;
+pub(crate) mod html;
+pub(crate) mod json;
+pub(crate) mod junit;
 mod summary;
 mod table;
 #[cfg(test)]
@@ -11,7 +11,7 @@ mod tests;
 use anyhow::Result;
 use certify::report_file::{ReportFile, ReportFormat};
 
-pub(crate) use summary::{Report, milliseconds};
+pub(crate) use summary::{Report, milliseconds, percentile};
 pub(crate) use table::table;
 
 /// Writes the report to a file, in the file's format.

@@ -231,7 +231,7 @@ impl Row {
 }
 
 /// The smallest value that `percent` percent of the values do not exceed. `sorted` must not be empty.
-fn percentile(sorted: &[u64], percent: usize) -> u64 {
+pub(crate) fn percentile(sorted: &[u64], percent: usize) -> u64 {
     let rank = (sorted.len() * percent).div_ceil(100).max(1);
     sorted.get(rank - 1).copied().unwrap_or(0)
 }

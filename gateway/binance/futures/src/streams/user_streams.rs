@@ -85,9 +85,7 @@ impl UserStreams for FuturesUserStreams {
             self.expire_listen_key(&text, core.now());
             return Ok("{}".to_owned());
         }
-        if core.shared.is_cut_off() {
-            return Err(ApiError::cut_off());
-        }
+        core.shared.check_not_cut_off()?;
         self.keys.keep(&text, &owner, now);
         Ok(Json::of(TimeUnit::Millisecond, |json| json.text_field("listenKey", &text)))
     }

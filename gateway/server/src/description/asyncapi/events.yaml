@@ -357,6 +357,7 @@ components:
         node: { type: integer }
         term: { type: integer }
         kills: { type: boolean }
+        site: { type: object, description: "As `GET /admin/v1/standby`. Only with a standby, or after a fence" }
         nodes: { type: array, items: { type: object } }
         changes: { type: array, items: { type: object } }
     ExecutionReport:

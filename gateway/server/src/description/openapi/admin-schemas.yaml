@@ -99,6 +99,42 @@
         sockets: { type: integer }
         socketsEver: { type: integer }
         doomed: { type: integer }
+    Recovered:
+      type: object
+      required: [node]
+      properties:
+        node: { type: integer }
+        promotion: { $ref: "#/components/schemas/Promotion" }
+    Site:
+      type: object
+      required: [role, sequence, lagMaxMs, isSplit, standbys, problems]
+      properties:
+        role: { enum: [primary, standby, fenced] }
+        sequence: { type: integer }
+        lagMaxMs: { type: integer }
+        isSplit: { type: boolean }
+        standbys: { type: array, description: "On a standby, only itself", items: { $ref: "#/components/schemas/Standby" } }
+        promotion: { $ref: "#/components/schemas/Promotion" }
+        nextStep: { type: string, description: Only on a site that takes no new orders }
+        problems: { type: array, items: { type: string } }
+    Standby:
+      type: object
+      required: [id, state, lagMs, behindCommands]
+      properties:
+        id: { type: string }
+        state: { enum: [following, disconnected, fetching a snapshot, diverged, too old] }
+        address: { type: string, description: The other end of its link }
+        lagMs: { type: integer }
+        behindCommands: { type: integer }
+    Promotion:
+      type: object
+      required: [epoch, lastCommand, completeUntil, idGap]
+      properties:
+        epoch: { type: string }
+        lastCommand: { type: integer }
+        completeUntil: { type: integer, description: The time of that command. Orders from then on may be lost }
+        idGap: { type: integer, description: How far all ids have skipped ahead; 0 if nothing is lost }
+        lagMs: { type: integer, description: Only in the response to a forced promotion }
     Committed:
       type: object
       required: [index, sequence]

@@ -188,7 +188,7 @@
       security: [{ Token: [] }]
       requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/Recovery" } } } }
       responses:
-        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/NodeNumber" } } } }
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Recovered" } } } }
         "400": { $ref: "#/components/responses/Refused" }
         "401": { $ref: "#/components/responses/NoToken" }
         "403": { $ref: "#/components/responses/NotAllowed" }
@@ -196,6 +196,35 @@
         "409": { $ref: "#/components/responses/Conflict" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/standby:
+    get:
+      operationId: adminStandby
+      tags: [Admin]
+      summary: The role of this site, and the lag of its standbys
+      description: 404 on a gateway that is a separate process.
+      security: [{ Token: [] }]
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Site" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/standby/promote:
+    post:
+      operationId: adminPromote
+      tags: [Admin]
+      summary: Makes this standby the primary
+      security: [{ Token: [] }]
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/Recovery" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Promotion" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /admin/v1/cluster/skip:
     post:
       operationId: adminSkip

@@ -1,0 +1,76 @@
+//! Start-up of a standby. It sends no commands, and starts again within its process when it is promoted.
+
+use std::fmt;
+
+use anyhow::{Result, bail, ensure};
+use cli_support::Signals;
+use node::NodeOptions;
+
+use super::modes::MarketKind;
+use super::pipeline::Pipeline;
+use super::port::{Port, during};
+use super::start::Startup;
+use crate::logging::banner;
+
+/// The slot of a standby's gateway. No primary uses it, so no command of the log counts as this gateway's.
+pub(super) const UNJOINED_SLOT: u8 = 254;
+
+/// Error: the standby was promoted, or has fetched a snapshot.
+#[derive(Debug)]
+pub(super) struct Restart;
+
+impl fmt::Display for Restart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the standby starts again")
+    }
+}
+
+/// Runs before the data folder is opened.
+pub(super) fn prepare_folder(
+    start: &Startup<'_>,
+    options: &mut NodeOptions,
+    port: Option<&Port>,
+    may_wait: impl FnMut() -> Result<()>,
+) -> Result<()> {
+    let config = &start.config.local.standby;
+    ensure!(
+        MarketKind::of(start) != MarketKind::Recorded
+            || config.listen.is_none() && config.of.is_empty(),
+        "a recorded market has no standby: leave the standby settings out, or --market"
+    );
+    ensure!(
+        start.has_gateway || config.of.is_empty(),
+        "a standby has its gateway inside: run it with `outcry serve`"
+    );
+    let step =
+        "starting: the primary does not respond yet; check standby.of, and standby.listen there";
+    during(port, step, || node::prepare_folder(options, config, may_wait))
+}
+
+/// A new standby serves once it has all that the primary has. One that has data serves at once, because its
+/// primary may be lost.
+pub(super) fn wait_for_first_copy(
+    pipeline: &Pipeline,
+    port: Option<&Port>,
+    signals: &Signals,
+) -> Result<()> {
+    let site = &pipeline.standby_links.site;
+    during(port, "starting: it copies the primary's log", || {
+        while pipeline.recovered_sequence == 0 && !site.has_caught_up() {
+            if site.needs_restart() {
+                bail!(Restart);
+            }
+            pipeline.pause(signals)?;
+        }
+        Ok(())
+    })
+}
+
+pub(super) fn announce(start: &Startup<'_>) {
+    let config = &start.config.local.standby;
+    if start.is_standby {
+        banner!("  standby        of {}; it serves only reads", config.of.join(", "));
+    } else if let Some(address) = config.listen {
+        banner!("  standbys       may connect to {address}");
+    }
+}

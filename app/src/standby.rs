@@ -1,0 +1,160 @@
+//! `outcry standby`: the status of a site, the promotion of a standby, and the return of a former primary.
+
+use std::io::Write;
+use std::path::Path;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail};
+use certify::text::shell_word;
+use clap::Subcommand;
+use inspect::lost;
+use inspect::point_in_time::utc;
+use node::{LOST_NAME, Rejoined};
+use protocol::{MILLISECOND_NS, Stamp};
+use serde_json::{Value, json};
+
+use crate::arguments::Settings;
+use crate::contact::AdminClient;
+use crate::data_folder::DataFolder;
+
+/// A promoted standby writes a snapshot and starts from it, which takes longer with a large state.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(600);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+#[derive(Debug, Subcommand)]
+pub enum Standby {
+    /// Show whether the exchange is the primary or a standby, and the lag
+    Status(Settings),
+    /// Make a standby the primary: fence the old one, and take over without loss
+    Promote {
+        /// Promote even if the primary cannot be fenced; its newest orders may be lost
+        #[arg(long)]
+        force: bool,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Turn the folder of a stopped former primary into a standby, and list the orders that only it has
+    Rejoin {
+        #[command(flatten)]
+        data: DataFolder,
+        /// The `standby.listen` addresses of the new primary
+        #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',', required = true)]
+        of: Vec<String>,
+    },
+}
+
+pub fn run(command: Standby, out: &mut dyn Write) -> Result<()> {
+    match command {
+        Standby::Status(settings) => status(&settings, out),
+        Standby::Promote { force, settings } => promote(&settings, force, out),
+        Standby::Rejoin { data, of } => rejoin(&data.path(), &of, out),
+    }
+}
+
+pub fn status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
+    let site = AdminClient::of(settings)?.request("GET", "standby", &Value::Null)?;
+    writeln!(out, "{}, at command {}", text(&site["role"]), site["sequence"])?;
+    for standby in list(&site["standbys"]) {
+        let address = match (standby["address"].as_str(), site["role"] == "standby") {
+            (None, _) => String::new(),
+            (Some(address), true) => format!(" {address}"),
+            (Some(address), false) => format!(" from {address}"),
+        };
+        writeln!(
+            out,
+            "standby {}  {}{address}  lag {} ms  commands behind: {}",
+            text(&standby["id"]),
+            text(&standby["state"]),
+            standby["lagMs"],
+            standby["behindCommands"]
+        )?;
+    }
+    if !site["promotion"].is_null() {
+        writeln!(out, "last promotion: {}", promotion_text(&site["promotion"]))?;
+    }
+    for line in list(&site["problems"]).iter().chain(site.get("nextStep")) {
+        writeln!(out, "{}", text(line))?;
+    }
+    Ok(())
+}
+
+/// Returns when the exchange takes orders.
+pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<()> {
+    let client = AdminClient::of(settings)?;
+    let promotion = client.request("POST", "standby/promote", &json!({ "force": force }))?;
+    writeln!(out, "promoted {}", promotion_text(&promotion))?;
+    if let Some(lag) = promotion["lagMs"].as_u64() {
+        writeln!(
+            out,
+            "the lag was {lag} ms. The old primary is not fenced yet: keep clients away from it. \
+             `outcry standby rejoin` there lists the lost orders"
+        )?;
+    }
+    out.flush()?;
+    let deadline = Instant::now() + RESTART_TIMEOUT;
+    loop {
+        match client.request("GET", "standby", &Value::Null) {
+            Ok(site) if site["role"] == "primary" => break,
+            Ok(site) if site["role"] == "fenced" => bail!("{}", text(&site["nextStep"])),
+            _ if Instant::now() > deadline => bail!("it does not serve yet: its log says why"),
+            _ => thread::sleep(POLL_INTERVAL),
+        }
+    }
+    Ok(writeln!(out, "this exchange is the primary")?)
+}
+
+/// Says where an epoch began, and what may be lost.
+pub(crate) fn promotion_text(promotion: &Value) -> String {
+    let last = &promotion["lastCommand"];
+    if promotion["idGap"] == 0 {
+        return format!("after command {last}, without loss");
+    }
+    let time = utc(Stamp(promotion["completeUntil"].as_u64().unwrap_or(0) * MILLISECOND_NS));
+    format!(
+        "after command {last}: orders from {time} on may be lost, and ids skip ahead by {}",
+        promotion["idGap"]
+    )
+}
+
+pub fn rejoin(data: &Path, addresses: &[String], out: &mut dyn Write) -> Result<()> {
+    let describe =
+        |folder: &_, last_common| Ok(format!("{:#}\n", lost::describe(folder, last_common)?));
+    let folder = shell_word(&data.to_string_lossy());
+    match node::rejoin(data, addresses, describe)? {
+        Rejoined::Unchanged => writeln!(out, "{folder} is a standby already, and is unchanged")?,
+        Rejoined::Moved(kept) => {
+            write_summary(&data.join(LOST_NAME), out)?;
+            writeln!(out, "the old data is in {}", kept.display())?;
+        }
+    }
+    let of = addresses.join(",");
+    Ok(writeln!(out, "start it with: outcry serve --data {folder} --set standby.of={of}")?)
+}
+
+fn write_summary(path: &Path, out: &mut dyn Write) -> Result<()> {
+    let content = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let lost: Value = serde_json::from_slice(&content)?;
+    let time = text(&lost["completeUntil"]);
+    writeln!(out, "both sites have the commands up to {}, at {time}", lost["lastCommonCommand"])?;
+    let accounts = Vec::from_iter(lost["accounts"].as_object().into_iter().flatten());
+    if accounts.is_empty() {
+        return Ok(writeln!(out, "no order, fill or transfer is lost")?);
+    }
+    writeln!(out, "only this folder has these; {} lists them:", path.display())?;
+    for (account, lists) in accounts {
+        let counts = lost::LISTS.into_iter().map(|name| (name, list(&lists[name]).len()));
+        let counts =
+            counts.filter(|(_, count)| *count > 0).map(|(name, count)| format!("{name} {count}"));
+        writeln!(out, "  {account}: {}", Vec::from_iter(counts).join(", "))?;
+    }
+    Ok(())
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}

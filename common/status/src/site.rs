@@ -1,0 +1,128 @@
+//! The status of a site: whether it is the primary, a standby or fenced, and how far its standbys lag.
+
+use std::time::Duration;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum SiteRole {
+    #[default]
+    Primary,
+    Standby,
+    /// A former primary. Another site has taken over, or is about to.
+    Fenced,
+}
+
+impl SiteRole {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            SiteRole::Primary => "primary",
+            SiteRole::Standby => "standby",
+            SiteRole::Fenced => "fenced",
+        }
+    }
+}
+
+/// What a standby is doing.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum FollowState {
+    #[default]
+    Disconnected,
+    Following,
+    FetchingSnapshot,
+    /// The primary has another log. The standby keeps its own.
+    Diverged,
+    /// The primary's rules are newer than this program.
+    TooOld,
+}
+
+impl FollowState {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            FollowState::Disconnected => "disconnected",
+            FollowState::Following => "following",
+            FollowState::FetchingSnapshot => "fetching a snapshot",
+            FollowState::Diverged => "diverged",
+            FollowState::TooOld => "too old",
+        }
+    }
+}
+
+/// A standby, as it sees itself or as its primary sees it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct StandbyState {
+    pub id: u64,
+    /// On the primary, the standby's address. On the standby, the address that it follows, if any.
+    pub address: Option<String>,
+    pub state: FollowState,
+    /// It has on disk all that the primary had acknowledged this long ago.
+    pub lag: Duration,
+    pub behind_commands: u64,
+}
+
+/// The start of an epoch.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Promotion {
+    pub epoch: u64,
+    /// The last command from before the promotion, and its time in nanoseconds.
+    pub last_command: u64,
+    pub complete_until: u64,
+    /// How far all ids have skipped ahead. 0 means that nothing is lost.
+    pub id_gap: u64,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SiteState {
+    pub role: SiteRole,
+    pub sequence: u64,
+    /// The newest promotion in the log.
+    pub promotion: Option<Promotion>,
+    pub lag_max: Duration,
+    /// `Some` on a standby.
+    pub own: Option<StandbyState>,
+    /// `Some` on a node that listens for standbys: those that have connected in the last day.
+    pub standbys: Option<Vec<StandbyState>>,
+    /// Two sites were promoted independently.
+    pub is_split: bool,
+    /// What keeps a standby from following, each with the next step.
+    pub link_problems: Vec<String>,
+}
+
+impl SiteState {
+    /// The reason why this site takes no new orders, with the next step.
+    pub fn not_ready_reason(&self) -> Option<&'static str> {
+        match self.role {
+            SiteRole::Standby => {
+                Some("standby: it serves reads, and `outcry standby promote` makes it the primary")
+            }
+            SiteRole::Fenced => Some(
+                "fenced: another site has taken over. Stop this one, and run `outcry standby rejoin`",
+            ),
+            SiteRole::Primary if self.is_split => Some(
+                "split: another site was promoted too, so new orders get -1008. Stop the one that you \
+                 give up, and run `outcry standby rejoin` there",
+            ),
+            SiteRole::Primary => None,
+        }
+    }
+
+    /// The standby itself, or the standbys of a primary.
+    pub fn all_standbys(&self) -> impl Iterator<Item = &StandbyState> {
+        self.own.iter().chain(self.standbys.iter().flatten())
+    }
+
+    pub fn problems(&self) -> Vec<String> {
+        let mut problems = self.link_problems.clone();
+        for standby in self.all_standbys().filter(|standby| standby.lag > self.lag_max) {
+            problems.push(format!(
+                "standby {:016x}: {}, with a lag of {} ms; standby.lag_max_ms is {}",
+                standby.id,
+                standby.state.as_str(),
+                standby.lag.as_millis(),
+                self.lag_max.as_millis()
+            ));
+        }
+        if self.role == SiteRole::Primary && self.standbys.as_ref().is_some_and(Vec::is_empty) {
+            problems.push("standby: none has connected to standby.listen".to_owned());
+        }
+        problems
+    }
+}

@@ -1,0 +1,286 @@
+//! The end of a link that a node has dialed. A standby gets the primary's frames over one such link at a time. The
+//! others, and all links of a promoted node, only exchange the status, which fences a former primary.
+
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, bail, ensure};
+use bus::{Fingerprint, LogMatch};
+use status::FollowState;
+use store::CursorKind;
+use tracing::{info, warn};
+
+use super::messages::{Comparison, Message, PeerStatus};
+use super::role_file::RoleFile;
+use super::session::Session;
+use super::site::{LinkProblem, Site};
+use crate::cluster::received_snapshot;
+use crate::cluster::status::lock;
+
+const STATUS_INTERVAL: Duration = Duration::from_millis(50);
+/// After this long without a heartbeat, the standby turns to another node.
+pub(super) const SILENCE_MAX: Duration = Duration::from_secs(2);
+/// The primary sends nothing while it makes a snapshot.
+const SNAPSHOT_SILENCE_MAX: Duration = Duration::from_secs(60);
+/// The pause after a comparison that did not lead to frames.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+const HASH_INTERVAL: Duration = Duration::from_secs(5);
+/// With more frames waiting for the log, the link is not read.
+const INBOX_BYTES_MAX: usize = 8 << 20;
+
+const OTHER_LOG: &str = "it has another log, as after a restore. This standby keeps its data: promote it \
+                         with --force, or give its commands up with `outcry standby rejoin`";
+const OTHER_EVENTS: &str = "the same commands gave it other events: this is a bug. Keep both data folders, \
+                            and compare them with `outcry diff`";
+
+enum Step {
+    Idle { retry_at: Instant },
+    Comparing,
+    Following,
+    Fetching(Vec<u8>),
+}
+
+struct Follower<'a> {
+    session: Session<'a>,
+    site: &'a Site,
+    step: Step,
+    /// The primary's hash that is to be compared next, and when the last one was.
+    hash: Option<Fingerprint>,
+    hash_checked_at: Instant,
+}
+
+/// Serves one connection until it breaks.
+pub(super) fn follow(session: Session<'_>) -> Result<()> {
+    let site = session.site;
+    let step = Step::Idle { retry_at: Instant::now() };
+    let mut follower =
+        Follower { session, site, step, hash: None, hash_checked_at: Instant::now() };
+    loop {
+        follower.poll()?;
+    }
+}
+
+impl Follower<'_> {
+    fn poll(&mut self) -> Result<()> {
+        if self.session.until_status(STATUS_INTERVAL).is_zero() {
+            self.session.queue_status()?;
+            if let Some(&successor) = self.site.flags().standby_id.get()
+                && matches!(self.step, Step::Following)
+                && self.site.wants_fence.load(Ordering::Acquire)
+            {
+                self.session.queue(&Message::Fence { successor })?;
+            }
+        }
+        match self.session.receive(self.session.until_status(STATUS_INTERVAL))? {
+            None => Ok(()),
+            Some(Message::Status(_)) if self.site.flags().standby_id.get().is_none() => Ok(()),
+            Some(Message::Status(status)) => self.handle_status(&status),
+            Some(Message::Compared(comparison)) => self.handle_comparison(comparison),
+            Some(Message::Frames(frames)) => self.handle_frames(&frames),
+            Some(Message::SnapshotPart { total_bytes, bytes }) => {
+                self.handle_part(total_bytes, &bytes)
+            }
+            Some(_) => bail!("it has sent a message that only a standby sends"),
+        }
+    }
+
+    fn handle_status(&mut self, status: &PeerStatus) -> Result<()> {
+        if let Some(problem) = self.reason_not_to_follow(status) {
+            if !matches!(self.step, Step::Idle { .. }) {
+                // Frames may be on their way, so only a new connection can start over.
+                bail!(problem.text);
+            }
+            self.site.set_problem(&self.session.address, Some(problem));
+            return Ok(());
+        }
+        match self.step {
+            Step::Idle { retry_at } if Instant::now() >= retry_at => self.ask_for_frames()?,
+            Step::Following => self.check_hash(status)?,
+            _ => {}
+        }
+        self.record_heartbeat(status);
+        Ok(())
+    }
+
+    fn reason_not_to_follow(&self, status: &PeerStatus) -> Option<LinkProblem> {
+        if status.rules > engine::RULES_VERSION.into() {
+            let text = format!(
+                "it uses version {} of the rules, and this program has {}: upgrade the standby",
+                status.rules,
+                engine::RULES_VERSION
+            );
+            return Some(LinkProblem { state: FollowState::TooOld, text });
+        }
+        if self.site.has_other_events.load(Ordering::Relaxed) {
+            return Some(LinkProblem {
+                state: FollowState::Diverged,
+                text: OTHER_EVENTS.to_owned(),
+            });
+        }
+        let own = self.site.flags().epochs();
+        let is_replaced = own.replaces(&status.epochs)
+            || lock(&self.site.peers).statuses().any(|other| other.epochs.replaces(&status.epochs));
+        let text = if status.is_standby() {
+            "it is a standby too"
+        } else if is_replaced {
+            "another site has taken over from it"
+        } else if own.fence.is_some() && own.fence == status.epochs.fence {
+            "it is fenced: promote its successor, and add that to standby.of on other standbys"
+        } else if !status.is_current {
+            "it has no leader, or is catching up"
+        } else {
+            return None;
+        };
+        Some(LinkProblem { state: FollowState::Disconnected, text: text.to_owned() })
+    }
+
+    /// Makes this link the source of frames, unless another one is.
+    fn ask_for_frames(&mut self) -> Result<()> {
+        let mut progress = lock(&self.site.progress);
+        if progress.source.is_some() {
+            progress.problems.remove(&self.session.address);
+            return Ok(());
+        }
+        let inbox = lock(&self.site.flags().inbox);
+        // The end of the log is known once the frames of the last source are in it.
+        if inbox.is_closed || !inbox.frames.is_empty() {
+            return Ok(());
+        }
+        progress.source = Some((self.session.number, FollowState::Disconnected));
+        self.step = Step::Comparing;
+        self.session.queue(&Message::Follow(inbox.end))
+    }
+
+    fn handle_comparison(&mut self, comparison: Comparison) -> Result<()> {
+        ensure!(matches!(self.step, Step::Comparing), "it has sent a response without a request");
+        let has_diverged = RoleFile::read(&self.site.data)?.is_some_and(|role| role.has_diverged);
+        match comparison {
+            Comparison::Same => {
+                info!("this standby follows {}", self.session.address);
+                self.store_divergence(false)?;
+                self.become_source(Step::Following, FollowState::Following);
+            }
+            Comparison::Missing if !has_diverged => {
+                info!(
+                    "{} no longer has the next command: a snapshot is fetched",
+                    self.session.address
+                );
+                self.session.silence_max = SNAPSHOT_SILENCE_MAX;
+                self.become_source(Step::Fetching(Vec::new()), FollowState::FetchingSnapshot);
+                self.session.queue(&Message::FetchSnapshot)?;
+            }
+            Comparison::Other | Comparison::Missing => {
+                self.store_divergence(true)?;
+                self.give_up(FollowState::Diverged, OTHER_LOG);
+            }
+            Comparison::Ahead => {
+                self.give_up(FollowState::Disconnected, "it has fewer commands than this standby");
+            }
+        }
+        Ok(())
+    }
+
+    fn become_source(&mut self, step: Step, state: FollowState) {
+        self.step = step;
+        self.site.set_problem(&self.session.address, None);
+        lock(&self.site.progress).source = Some((self.session.number, state));
+    }
+
+    fn give_up(&mut self, state: FollowState, text: &str) {
+        self.step = Step::Idle { retry_at: Instant::now() + RETRY_DELAY };
+        self.site
+            .set_problem(&self.session.address, Some(LinkProblem { state, text: text.to_owned() }));
+        lock(&self.site.progress).source = None;
+    }
+
+    fn store_divergence(&self, has_diverged: bool) -> Result<()> {
+        let inbox = lock(&self.site.flags().inbox);
+        match RoleFile::read(&self.site.data)? {
+            Some(role) if role.has_diverged != has_diverged && !inbox.is_closed => {
+                RoleFile { has_diverged, ..role }.write(&self.site.data)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn handle_frames(&mut self, frames: &[u8]) -> Result<()> {
+        ensure!(matches!(self.step, Step::Following), "it has sent frames without a request");
+        let flags = self.site.flags();
+        let mut inbox = lock(&flags.inbox);
+        while inbox.frames.len() > INBOX_BYTES_MAX && !inbox.is_closed {
+            drop(inbox);
+            thread::sleep(Duration::from_millis(1));
+            inbox = lock(&flags.inbox);
+        }
+        ensure!(!inbox.is_closed, "this node no longer follows");
+        inbox.frames.extend_from_slice(frames);
+        flags.announce_work();
+        drop(inbox);
+        self.site.waker.wake();
+        Ok(())
+    }
+
+    fn handle_part(&mut self, total_bytes: u64, part: &[u8]) -> Result<()> {
+        let Step::Fetching(bytes) = &mut self.step else {
+            bail!("it has sent a snapshot without a request");
+        };
+        let tenths = |bytes: &[u8]| bytes.len() as u64 * 10 / total_bytes.max(1);
+        let before = tenths(bytes);
+        bytes.extend_from_slice(part);
+        if tenths(bytes) > before {
+            info!("a snapshot of {}: {} %", self.session.address, tenths(bytes) * 10);
+        }
+        if (bytes.len() as u64) < total_bytes {
+            return Ok(());
+        }
+        // The lock keeps a promotion out, whose log the next start would replace with this snapshot.
+        let mut inbox = lock(&self.site.flags().inbox);
+        ensure!(!inbox.is_closed, "this node no longer follows");
+        let storage = self.site.readers.storage.as_ref();
+        let is_newer =
+            received_snapshot::save(storage, &self.site.data, bytes, inbox.end.index + 2)?;
+        ensure!(is_newer, "its snapshot is older than this standby's log");
+        inbox.is_closed = true;
+        self.site.has_new_snapshot.store(true, Ordering::Release);
+        Ok(())
+    }
+
+    /// Only a leader knows for sure where the log ends. Another node counts if no leader is linked.
+    fn record_heartbeat(&self, status: &PeerStatus) {
+        let has_leader =
+            lock(&self.site.peers).statuses().any(|other| other.is_leader && other.is_trading());
+        let mut progress = lock(&self.site.progress);
+        let is_following = matches!(progress.source, Some((_, FollowState::Following)));
+        if is_following && status.is_trading() && (status.is_leader || !has_leader) {
+            progress.primary_sequence = status.sequence;
+            if let Some(sent_at) = self.session.time_of(status) {
+                progress.lag.add_heartbeat(sent_at, status.position);
+            }
+        }
+    }
+
+    /// Equal commands must give equal events. This proves it every few seconds.
+    fn check_hash(&mut self, status: &PeerStatus) -> Result<()> {
+        let (sequence, hash) = status.hash;
+        if self.hash.is_none() && sequence > 0 && self.hash_checked_at.elapsed() >= HASH_INTERVAL {
+            self.hash = Some(Fingerprint { log_id: self.site.exchange, sequence, hash });
+        }
+        let applied = self.site.cursor(CursorKind::Applied).sequence;
+        let Some(fingerprint) = self.hash.take_if(|hash| hash.sequence <= applied) else {
+            return Ok(());
+        };
+        self.hash_checked_at = Instant::now();
+        if fingerprint.compare(&self.site.readers)? == LogMatch::OtherHistory {
+            warn!("the events up to command {} differ from the primary's", fingerprint.sequence);
+            self.site.has_other_events.store(true, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Follower<'_> {
+    fn drop(&mut self) {
+        lock(&self.site.progress).source.take_if(|(number, _)| *number == self.session.number);
+    }
+}

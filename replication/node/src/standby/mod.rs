@@ -1,0 +1,26 @@
+//! The standby: a copy of the exchange at another site, which executes the primary's command log outside of
+//! consensus (docs/internals/standby.md). A *site* is a single node or a cluster.
+//!
+//! | files | purpose |
+//! |---|---|
+//! | `role_file`, `folder` | what makes a folder a standby, and the check before a start |
+//! | `flags` | what the stages share with the links' threads |
+//! | `links`, `session`, `messages`, `peers` | the threads, one connection, its messages, and what the other ends report |
+//! | `sender` | on the primary: sends frames and snapshots |
+//! | `follower`, `lag` | on the standby: receives them, and measures the lag |
+//! | `site` | the status, and what all threads share |
+//! | `promotion`, `rejoin` | the operator's commands |
+
+pub(crate) mod flags;
+pub(crate) mod folder;
+mod follower;
+mod lag;
+pub(crate) mod links;
+mod messages;
+mod peers;
+mod promotion;
+pub(crate) mod rejoin;
+pub(crate) mod role_file;
+mod sender;
+mod session;
+pub(crate) mod site;

@@ -1,0 +1,93 @@
+//! What the other ends of a node's links have reported.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use protocol::epoch::Epochs;
+use status::{FollowState, StandbyState};
+
+use super::messages::PeerStatus;
+
+/// A standby that has gone is listed for this long, with a growing lag.
+const REMEMBERED_FOR: Duration = Duration::from_secs(24 * 3_600);
+const STANDBYS_MAX: usize = 64;
+
+#[derive(Debug, Clone)]
+pub(super) struct Peer {
+    pub(super) address: String,
+    pub(super) status: PeerStatus,
+    pub(super) heard_at: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Peers {
+    /// By the number of the connection.
+    connected: BTreeMap<u64, Peer>,
+    /// The last report of each standby, by its id.
+    standbys: BTreeMap<u64, Peer>,
+}
+
+impl Peers {
+    pub(super) fn update(&mut self, connection: u64, peer: Peer) {
+        // A standby that was promoted is one no longer.
+        self.standbys.retain(|id, standby| {
+            !peer.status.epochs.contains(*id) && standby.heard_at.elapsed() < REMEMBERED_FOR
+        });
+        let id = peer.status.standby_id;
+        let has_room = self.standbys.len() < STANDBYS_MAX || self.standbys.contains_key(&id);
+        if has_room && !peer.status.epochs.contains(id) {
+            self.standbys.insert(id, peer.clone());
+        }
+        self.connected.insert(connection, peer);
+    }
+
+    pub(super) fn remove(&mut self, connection: u64) {
+        self.connected.remove(&connection);
+    }
+
+    pub(super) fn get(&self, connection: u64) -> Option<&Peer> {
+        self.connected.get(&connection)
+    }
+
+    pub(super) fn statuses(&self) -> impl Iterator<Item = &PeerStatus> {
+        self.connected.values().map(|peer| &peer.status)
+    }
+
+    fn trading(&self) -> impl Iterator<Item = &PeerStatus> {
+        self.statuses().filter(|status| status.is_trading())
+    }
+
+    /// Whether two of the peers trade, and neither has taken over from the other.
+    pub(super) fn are_split(&self) -> bool {
+        self.trading().any(|one| self.trading().any(|other| conflict(&one.epochs, &other.epochs)))
+    }
+
+    /// The same for a site with these epochs and any other that the peers know.
+    pub(super) fn is_split_from(&self, own: &Epochs) -> bool {
+        self.statuses().any(|status| status.sees_split)
+            || self.trading().any(|status| conflict(own, &status.epochs))
+    }
+
+    /// `sequence` is the primary's last command, and `own` are its epochs.
+    pub(super) fn standbys(&self, sequence: u64, own: &Epochs) -> Vec<StandbyState> {
+        let state_of = |standby: &Peer| {
+            let id = standby.status.standby_id;
+            let is_connected = self.statuses().any(|status| status.standby_id == id);
+            StandbyState {
+                id,
+                address: Some(standby.address.clone()),
+                state: if is_connected { standby.status.state } else { FollowState::Disconnected },
+                lag: standby.status.lag.saturating_add(standby.heard_at.elapsed()),
+                behind_commands: sequence.saturating_sub(standby.status.sequence),
+            }
+        };
+        let is_current = |standby: &&Peer| {
+            standby.heard_at.elapsed() < REMEMBERED_FOR && !own.contains(standby.status.standby_id)
+        };
+        self.standbys.values().filter(is_current).map(state_of).collect()
+    }
+}
+
+fn conflict(one: &Epochs, other: &Epochs) -> bool {
+    !one.contains(other.current()) && !other.contains(one.current())
+}

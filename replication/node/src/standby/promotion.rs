@@ -1,0 +1,154 @@
+//! `outcry standby promote`: makes a standby the primary, or lifts the fence of a primary whose successor is lost.
+//!
+//! Each step is a command in a log, so repeating an interrupted promotion completes it.
+
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail, ensure};
+use protocol::epoch::PromotionCause;
+use protocol::rules::RULES_EPOCHS;
+use status::{FollowState, Promotion};
+use tracing::warn;
+
+use super::flags::Request;
+use super::messages::PeerStatus;
+use super::role_file::RoleFile;
+use super::site::{Site, promotion_of};
+use crate::cluster::status::lock;
+
+/// A standby that has just started or lost its link gets this long to connect.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+/// Together these stay below the timeout of the command line's request.
+const FENCE_TIMEOUT: Duration = Duration::from_secs(7);
+const EXECUTION_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
+
+impl Site {
+    /// Blocks until the promotion is executed. A standby then [needs a restart](Site::needs_restart).
+    pub fn promote(&self, force: bool) -> Result<Promotion> {
+        let _running = self.promotion.try_lock().ok().context("a promotion is running already")?;
+        let epochs = self.flags().epochs();
+        match self.flags().standby_id.get() {
+            Some(id) if epochs.contains(*id) => {}
+            Some(id) => self.promote_standby(*id, force)?,
+            None if epochs.fence.is_some() => {
+                ensure!(
+                    force,
+                    "this exchange is fenced, because another site has taken over or was about to. If \
+                     that site is lost for good, --force lets this one trade again"
+                );
+                self.begin_epoch(RoleFile::new()?.id, PromotionCause::Forced)?;
+            }
+            None => {}
+        }
+        let last = self.flags().epochs().promotions.last().map(promotion_of);
+        last.context("this exchange is the primary: send the request to its standby")
+    }
+
+    fn promote_standby(&self, id: u64, force: bool) -> Result<()> {
+        ensure!(
+            self.node_flags.halted_at.load(Ordering::Acquire) == 0,
+            "the engine is halted: see `outcry cluster skip`"
+        );
+        let fenced = self.fence_primary(id, force);
+        self.wants_fence.store(false, Ordering::Release);
+        let cause = match fenced {
+            Ok(()) => PromotionCause::Switchover,
+            Err(_) if force => PromotionCause::Forced,
+            Err(error) => return Err(error),
+        };
+        ensure!(self.node_flags.rules.load(Ordering::Relaxed) > 0, "this standby has no data yet");
+        self.flags().close_inbox();
+        ensure!(
+            !self.has_new_snapshot.load(Ordering::Acquire),
+            "this standby is about to start from a snapshot: try again"
+        );
+        self.begin_epoch(id, cause)
+    }
+
+    /// Returns when this standby has executed a fence that names it as the successor.
+    fn fence_primary(&self, id: u64, force: bool) -> Result<()> {
+        let has_fence = || self.flags().epochs().fence.is_some_and(|fence| fence.successor == id);
+        if !force {
+            wait_until(CONNECT_TIMEOUT, || has_fence() || self.source().is_some());
+        }
+        if !has_fence() {
+            self.check_source(id, force)?;
+            self.wants_fence.store(true, Ordering::Release);
+            wait_until(FENCE_TIMEOUT, || has_fence() || self.source().is_none());
+            ensure!(
+                has_fence(),
+                "the primary has not confirmed its fence, and may have stopped trading: repeat the \
+                 command, or add --force if it is lost"
+            );
+        }
+        let own = self.flags().epochs();
+        ensure!(
+            !lock(&self.peers).statuses().any(|status| status.epochs.replaces(&own)),
+            "the primary was forced to trade again: repeat the command"
+        );
+        Ok(())
+    }
+
+    fn check_source(&self, id: u64, force: bool) -> Result<()> {
+        let Some(source) = self.source() else {
+            let problems = self.link_problems().join("; ");
+            bail!(
+                "this standby does not follow a primary, so it cannot fence one ({problems}). If the \
+                 primary is lost, --force promotes it, and its newest orders may be lost"
+            );
+        };
+        ensure!(
+            source.rules >= RULES_EPOCHS.into(),
+            "the primary cannot be fenced until all its nodes are upgraded"
+        );
+        ensure!(
+            source.epochs.fence.is_none_or(|fence| fence.successor == id),
+            "the primary is fenced for another standby: promote that, or add --force if it is lost"
+        );
+        let lag = self.lag().unwrap_or_default();
+        ensure!(
+            force || !source.is_trading() || lag <= self.lag_max(),
+            "the lag is {} ms, and nobody would trade until it is caught up: wait, or add --force",
+            lag.as_millis()
+        );
+        Ok(())
+    }
+
+    /// The last status of the node whose frames this standby gets.
+    fn source(&self) -> Option<PeerStatus> {
+        let (number, FollowState::Following) = lock(&self.progress).source? else { return None };
+        Some(lock(&self.peers).get(number)?.status.clone())
+    }
+
+    fn begin_epoch(&self, epoch: u64, cause: PromotionCause) -> Result<()> {
+        let is_executed = wait_until(EXECUTION_TIMEOUT, || {
+            let is_executed = self.flags().epochs().contains(epoch);
+            if !is_executed {
+                self.flags().request(Request::Promote { epoch, cause });
+                self.waker.wake();
+            }
+            is_executed
+        });
+        ensure!(
+            is_executed,
+            "the promotion is not executed yet: see /readyz, and repeat the command"
+        );
+        warn!("this exchange is promoted ({cause}), and is the primary of epoch {epoch:016x}");
+        Ok(())
+    }
+}
+
+/// Returns false on timeout.
+fn wait_until(timeout: Duration, is_done: impl Fn() -> bool) -> bool {
+    let deadline = Instant::now() + timeout;
+    while !is_done() {
+        if Instant::now() >= deadline {
+            return false;
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+    true
+}

@@ -1,0 +1,254 @@
+//! A node's part in the replication between sites: its status, and what the threads of its links share.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+use bus::{Readers, Waker};
+use protocol::epoch::Promoted;
+use status::{FollowState, Promotion, SiteRole, SiteState, StandbyState};
+use store::runtime::CursorPosition;
+use store::{CacheReader, CursorKind};
+use tracing::warn;
+
+use super::flags::SiteFlags;
+use super::lag::Lag;
+use super::messages::PeerStatus;
+use super::peers::Peers;
+use crate::cluster::snapshot_transfer::SnapshotSource;
+use crate::cluster::status::{ClusterStatus, lock};
+use crate::flags::Flags;
+use crate::pipeline::threads::RunningNode;
+
+/// The settings of the section `[standby]`.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct StandbyConfig {
+    /// Where this node listens for standbys.
+    pub listen: Option<SocketAddr>,
+    /// `HOST:PORT` of the primary's nodes.
+    pub of: Vec<String>,
+    pub lag_max: Duration,
+}
+
+/// It holds no lock on the data folder, because a thread that is dialing may outlive the node.
+pub struct Site {
+    pub(super) config: StandbyConfig,
+    pub(super) data: PathBuf,
+    pub(super) exchange: u128,
+    pub(super) node_flags: Arc<Flags>,
+    pub(super) readers: Readers,
+    pub(super) command_cache: CacheReader,
+    pub(super) snapshots: SnapshotSource,
+    /// Wakes the first stage.
+    pub(super) waker: Waker,
+    cluster: Option<ClusterStatus>,
+    /// The number of connections so far.
+    pub(super) connections: AtomicU64,
+    pub(super) peers: Mutex<Peers>,
+    pub(super) progress: Mutex<Progress>,
+    /// Held during a promotion.
+    pub(super) promotion: Mutex<()>,
+    pub(super) wants_fence: AtomicBool,
+    pub(super) has_other_events: AtomicBool,
+    pub(super) has_new_snapshot: AtomicBool,
+    pub(super) is_finishing: AtomicBool,
+    pub(super) is_stopped: AtomicBool,
+}
+
+/// Why a standby does not follow an address.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct LinkProblem {
+    pub(super) state: FollowState,
+    pub(super) text: String,
+}
+
+/// How a standby follows its primary.
+#[derive(Debug, Default)]
+pub(super) struct Progress {
+    /// The connection that supplies frames or is about to.
+    pub(super) source: Option<(u64, FollowState)>,
+    pub(super) lag: Lag,
+    /// The primary's last command, as far as is known.
+    pub(super) primary_sequence: u64,
+    /// By address.
+    pub(super) problems: BTreeMap<String, LinkProblem>,
+}
+
+impl Site {
+    pub(super) fn new(node: &RunningNode, config: &StandbyConfig) -> Site {
+        let shared = &node.shared;
+        let handle = node.handle();
+        Site {
+            config: config.clone(),
+            data: shared.data.as_deref().map(PathBuf::from).unwrap_or_default(),
+            exchange: shared.identity.cluster,
+            node_flags: Arc::clone(&shared.flags),
+            readers: Readers { slots: None, ..shared.readers() },
+            command_cache: shared.command_cache.reader(),
+            snapshots: SnapshotSource {
+                storage: Arc::clone(&shared.storage),
+                data_dir: shared.data_dir.clone(),
+                request_snapshot: Arc::new(move || handle.request_snapshot()),
+            },
+            waker: node.waker(),
+            cluster: node.cluster_status.clone(),
+            connections: AtomicU64::new(0),
+            peers: Mutex::default(),
+            progress: Mutex::default(),
+            promotion: Mutex::default(),
+            wants_fence: AtomicBool::new(false),
+            has_other_events: AtomicBool::new(false),
+            has_new_snapshot: AtomicBool::new(false),
+            is_finishing: AtomicBool::new(false),
+            is_stopped: AtomicBool::new(false),
+        }
+    }
+
+    pub(super) fn flags(&self) -> &SiteFlags {
+        &self.node_flags.site
+    }
+
+    pub(super) fn cursor(&self, kind: CursorKind) -> CursorPosition {
+        self.readers.cursors.load(kind)
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Ordering::Acquire)
+    }
+
+    /// The node has stopped, and its whole log is durable.
+    pub(super) fn is_finishing(&self) -> bool {
+        self.is_finishing.load(Ordering::Acquire)
+    }
+
+    /// The end of what is executed, and as durable as this node's log gets.
+    pub(super) fn durable_end(&self) -> u64 {
+        let applied = self.cursor(CursorKind::Applied).position;
+        if self.snapshots.data_dir.in_memory {
+            return applied;
+        }
+        applied.min(self.cursor(CursorKind::Durable).position)
+    }
+
+    /// Whether the node must start again: to continue from a fetched snapshot, or to serve as the primary.
+    pub fn needs_restart(&self) -> bool {
+        let is_promoted = |id: &u64| self.flags().epochs().contains(*id);
+        self.has_new_snapshot.load(Ordering::Acquire)
+            || self.flags().standby_id.get().is_some_and(is_promoted)
+    }
+
+    /// Whether this standby has once had everything that the primary had.
+    pub fn has_caught_up(&self) -> bool {
+        self.measured_lag().is_some() || self.flags().epochs().fence.is_some()
+    }
+
+    fn measured_lag(&self) -> Option<Duration> {
+        lock(&self.progress).lag.at(Instant::now(), self.durable_end())
+    }
+
+    /// `None` unless this is a standby. Before it has caught up, the lag is the age of its last command.
+    pub fn lag(&self) -> Option<Duration> {
+        self.flags().standby_id.get()?;
+        let stamp = Duration::from_nanos(self.flags().stamp.load(Ordering::Acquire));
+        let age = || (UNIX_EPOCH + stamp).elapsed().unwrap_or_default();
+        Some(self.measured_lag().unwrap_or_else(age))
+    }
+
+    pub fn lag_max(&self) -> Duration {
+        self.config.lag_max
+    }
+
+    /// Logs the problem if it is new.
+    pub(super) fn set_problem(&self, address: &str, problem: Option<LinkProblem>) {
+        // Its own promotion ends each link of a standby.
+        let problem = problem.filter(|_| !self.needs_restart());
+        let problems = &mut lock(&self.progress).problems;
+        let Some(problem) = problem else {
+            problems.remove(address);
+            return;
+        };
+        if problems.get(address) != Some(&problem) {
+            warn!("standby: {address}: {}", problem.text);
+            problems.insert(address.to_owned(), problem);
+        }
+    }
+
+    pub(super) fn own_state(&self) -> Option<StandbyState> {
+        let id = *self.flags().standby_id.get()?;
+        let lag = self.lag()?;
+        let applied = self.cursor(CursorKind::Applied).sequence;
+        let progress = lock(&self.progress);
+        let source = progress.source.filter(|(_, state)| *state != FollowState::Disconnected);
+        let mut states = progress.problems.values().map(|problem| problem.state);
+        let lasting = states.find(|state| *state != FollowState::Disconnected);
+        let state = source.map(|(_, state)| state).or(lasting).unwrap_or_default();
+        let behind_commands = progress.primary_sequence.saturating_sub(applied);
+        drop(progress);
+        let peers = lock(&self.peers);
+        let address = source.and_then(|(number, _)| Some(peers.get(number)?.address.clone()));
+        Some(StandbyState { id, address, state, lag, behind_commands })
+    }
+
+    pub fn state(&self) -> SiteState {
+        let role = self.flags().role();
+        let epochs = self.flags().epochs();
+        let sequence = self.cursor(CursorKind::Applied).sequence;
+        let has_standbys = self.config.listen.is_some() && role != SiteRole::Standby;
+        let standbys = has_standbys.then(|| lock(&self.peers).standbys(sequence, &epochs));
+        SiteState {
+            role,
+            sequence,
+            promotion: epochs.promotions.last().map(promotion_of),
+            lag_max: self.config.lag_max,
+            own: self.own_state(),
+            standbys,
+            is_split: self.flags().is_split.load(Ordering::Relaxed),
+            link_problems: self.link_problems(),
+        }
+    }
+
+    pub(super) fn link_problems(&self) -> Vec<String> {
+        if self.flags().role() == SiteRole::Standby && self.config.of.is_empty() {
+            return vec!["standby: set standby.of to the addresses of the primary".to_owned()];
+        }
+        let progress = lock(&self.progress);
+        let problems = progress.problems.iter();
+        problems.map(|(address, problem)| format!("standby: {address}: {}", problem.text)).collect()
+    }
+
+    /// The status for the other end of a link, without its times.
+    pub(super) fn own_status(&self) -> PeerStatus {
+        let flags = self.flags();
+        flags.wants_hash.store(true, Ordering::Relaxed);
+        let committed = self.cursor(CursorKind::Committed);
+        let cluster = self.cluster.as_ref().map(ClusterStatus::log_status);
+        let own = self.own_state().unwrap_or_default();
+        PeerStatus {
+            standby_id: own.id,
+            is_current: cluster
+                .is_none_or(|log| log.leadership.leader.is_some() && !log.is_catching_up),
+            is_leader: cluster.is_none_or(|log| log.is_leader),
+            sees_split: lock(&self.peers).are_split(),
+            rules: self.node_flags.rules.load(Ordering::Relaxed).into(),
+            position: committed.position,
+            sequence: committed.sequence,
+            state: own.state,
+            lag: own.lag,
+            hash: *lock(&flags.hash),
+            epochs: flags.epochs(),
+            ..PeerStatus::default()
+        }
+    }
+}
+
+pub(super) fn promotion_of(promoted: &Promoted) -> Promotion {
+    Promotion {
+        epoch: promoted.epoch,
+        last_command: promoted.sequence.0 - 1,
+        complete_until: promoted.complete_until.0,
+        id_gap: promoted.id_gap,
+    }
+}

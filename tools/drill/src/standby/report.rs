@@ -1,0 +1,149 @@
+//! The report of the standby drill, as text, HTML, JSON and JUnit.
+
+use anyhow::Result;
+use certify::report_file::{ReportFile, ReportFormat};
+use html_page::html_page;
+use serde_json::json;
+
+use super::checks::{Evidence, Loss, Takeover};
+use crate::options::DrillStandby;
+use crate::report::{html, json, junit, milliseconds, percentile};
+use crate::verdict::Check;
+
+pub(super) struct Report {
+    nodes: u8,
+    delay_ms: u64,
+    orders: usize,
+    /// The median and the p99 before the first fault.
+    lag_ms: [u64; 2],
+    disaster: Takeover,
+    switchover: Takeover,
+    loss: Loss,
+    checks: Vec<Check>,
+}
+
+const HEADINGS: [&str; 4] =
+    ["Takeover", "Recovery time", "Acknowledged orders lost", "Trading lost"];
+const NOTES: &str = "\
+    <dt>Recovery time<dd>From the fault or the request to the first order that the new primary accepted. The drill \
+    promotes at once, so add the time that an operator needs to decide.\
+    <dt>Trading lost<dd>From the last command that the standby had to the last order of the lost site.";
+
+impl Report {
+    pub(super) fn of(
+        args: &DrillStandby,
+        mut lags_ms: Vec<u64>,
+        [disaster, switchover]: [Takeover; 2],
+        evidence: &Evidence,
+    ) -> Report {
+        lags_ms.sort_unstable();
+        Report {
+            nodes: args.nodes,
+            delay_ms: args.delay,
+            orders: evidence.requests.iter().count(),
+            lag_ms: [50, 99].map(|percent| percentile(&lags_ms, percent)),
+            disaster,
+            switchover,
+            loss: evidence.loss(&disaster),
+            checks: evidence.checks(&disaster),
+        }
+    }
+
+    pub(super) fn has_passed(&self) -> bool {
+        self.checks.iter().all(|check| check.verdict.failures().is_empty())
+    }
+
+    fn rows(&self) -> [[String; 4]; 2] {
+        let row = |name: &str, takeover: &Takeover, orders: usize, span_ms: u64| {
+            let recovery = format!("{} ms", milliseconds(takeover.recovery_us));
+            [name.to_owned(), recovery, orders.to_string(), format!("{span_ms} ms")]
+        };
+        [
+            row("Lost site, forced", &self.disaster, self.loss.before_promotion, self.loss.span_ms),
+            row("Planned switchover", &self.switchover, self.loss.in_switchover, 0),
+        ]
+    }
+
+    fn return_text(&self) -> String {
+        format!(
+            "When the old primary returned, it acknowledged {} more orders before it was fenced.",
+            self.loss.before_fence
+        )
+    }
+
+    pub(super) fn text(&self) -> String {
+        let [median, p99] = self.lag_ms;
+        let mut text = format!(
+            "With {} ms of delay each way, the lag was {median} ms (median) and {p99} ms (p99).\n\n",
+            self.delay_ms
+        );
+        for [name, recovery, orders, span] in
+            [HEADINGS.map(str::to_owned)].into_iter().chain(self.rows())
+        {
+            text += &format!("{name:<20}{recovery:>14}{orders:>27}{span:>15}\n");
+        }
+        text += &format!("\n{}\n\n", self.return_text());
+        for Check { name, verdict } in &self.checks {
+            text += &format!("{name:<15}{}: {}\n", verdict.as_str(), verdict.details().join("; "));
+        }
+        text + if self.has_passed() { "\npassed\n" } else { "\nFAILED: a guarantee was violated\n" }
+    }
+
+    pub(super) fn write(&self, file: &ReportFile) -> Result<()> {
+        file.write(&match file.format {
+            ReportFormat::Html => self.page(),
+            ReportFormat::Json => self.document(),
+            ReportFormat::Junit => {
+                junit::of_checks("outcry drill standby", &self.checks, &self.text())
+            }
+        })
+    }
+
+    fn page(&self) -> String {
+        let (class, word, sentence) = if self.has_passed() {
+            ("good", "Passed", "Every lost order is listed, and no id was used twice.")
+        } else {
+            ("bad", "Failed", "A guarantee was violated.")
+        };
+        let Report { nodes, delay_ms, orders, lag_ms: [median, p99], .. } = self;
+        let mut body = format!(
+            "<p class=\"state {class}\">{word}</p>\n<h1>{sentence}</h1>\n<dl class=\"totals\">\
+             <div><dt>Nodes of the primary<dd>{nodes}</div><div><dt>Delay each way<dd>{delay_ms} ms</div>\
+             <div><dt>Lag, median / p99<dd>{median} / {p99} ms</div><div><dt>Orders<dd>{orders}</div></dl>\n\
+             <h2>Results</h2>\n<table><thead><tr>{}</thead>\n",
+            HEADINGS.map(|heading| format!("<th scope=\"col\">{heading}")).concat()
+        );
+        for [name, cells @ ..] in self.rows() {
+            body += &format!("<tr><th scope=\"row\">{name}");
+            for (heading, cell) in HEADINGS[1..].iter().zip(cells) {
+                body += &format!("<td data-label=\"{heading}\">{cell}");
+            }
+        }
+        body += &format!(
+            "</table>\n<dl class=\"notes\">{NOTES}<dt>Fence<dd>{}</dl>\n<h2>Checks</h2>\n{}",
+            self.return_text(),
+            html::check_list(&self.checks)
+        );
+        html_page("Standby drill", html::STYLE, &body)
+    }
+
+    fn document(&self) -> String {
+        let document = json!({
+            "isPassed": self.has_passed(),
+            "nodes": self.nodes,
+            "delayMs": self.delay_ms,
+            "orders": self.orders,
+            "lagMs": { "p50": self.lag_ms[0], "p99": self.lag_ms[1] },
+            "forced": {
+                "recoveryUs": self.disaster.recovery_us,
+                "lost": self.loss.before_promotion,
+                "lostMs": self.loss.span_ms,
+                "reportedLagMs": self.disaster.reported_lag_ms,
+                "lostBeforeFence": self.loss.before_fence,
+            },
+            "switchover": { "recoveryUs": self.switchover.recovery_us, "lost": self.loss.in_switchover },
+            "checks": Vec::from_iter(self.checks.iter().map(json::check)),
+        });
+        format!("{document:#}\n")
+    }
+}
