@@ -56,14 +56,9 @@ pub(crate) fn folders(cluster: &mut Cluster) -> Result<()> {
 
 /// The events hash covers the entire log, including the part that a node received as a snapshot.
 fn compare_events(cluster: &Cluster, end: u64) -> Result<()> {
-    let outcome = |node: usize| -> Result<String> {
-        let replay = cluster.node(node).tool(&["replay", "--quiet", "--to", &end.to_string()])?;
-        let line = replay.lines().find(|it| it.starts_with("sequence"));
-        Ok(line.context("`outcry replay` printed no hashes")?.to_owned())
-    };
-    let expected = outcome(cluster.witness)?;
+    let expected = cluster.node(cluster.witness).hashes_at(end)?;
     for node in NODES.into_iter().filter(|it| *it != cluster.witness) {
-        let found = outcome(node)?;
+        let found = cluster.node(node).hashes_at(end)?;
         cluster.client.expect(Check::EventsEqual, found == expected, || {
             format!("node {node} has {found}, and node {} has {expected}", cluster.witness)
         });

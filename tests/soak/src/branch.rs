@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 use crate::client::{Client, NewOrder, SYMBOL};
 use crate::cluster::{Cluster, TIMEOUT_MS};
-use crate::configuration::{FIX_PORT, merge};
+use crate::configuration::{FIX_PORT, STANDBY_PORT, merge};
 use crate::history::Order;
 use crate::node::Node;
 use crate::record::Record;
@@ -37,11 +37,15 @@ impl Branch {
         node.settings = settings.clone();
         merge(
             &mut node.settings,
-            &json!({ "server.listen": port.address.to_string(), FIX_PORT: "" }),
+            &json!({ "server.listen": port.address.to_string(), FIX_PORT: "", STANDBY_PORT: "" }),
         );
         let record = Record::create(&folder.path().join("record.jsonl"))?;
         let client = Client::new(vec![port.address], Vec::new(), record);
         Ok(Branch { node, client, _port: port, _memory: memory, folder })
+    }
+
+    pub(crate) fn keep_folder(&mut self) {
+        self.folder.disable_cleanup(true);
     }
 
     /// Restores a new backup of `source`, which may be running.

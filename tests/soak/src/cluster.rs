@@ -22,7 +22,7 @@ use tempfile::TempDir;
 use test_support::nats::Nats;
 
 use crate::client::{Client, Health, NODES, NewOrder};
-use crate::configuration::FIX_PORT;
+use crate::configuration::{FIX_PORT, STANDBY_PORT};
 use crate::history::Span;
 use crate::node::Node;
 use crate::record::{Ms, Record, seconds};
@@ -39,7 +39,7 @@ const BACKGROUND_FAULTS_MAX: usize = 2;
 pub(crate) struct Setup {
     pub(crate) seed: u64,
     pub(crate) program: PathBuf,
-    /// Switches on retention and clocks that can be set.
+    /// Switches on retention, clocks that can be set, and a standby.
     pub(crate) has_faults: bool,
     pub(crate) interrupted: Arc<AtomicBool>,
 }
@@ -118,12 +118,12 @@ impl Cluster {
         };
         let (folder, memory) = (temporary(&std::env::temp_dir())?, temporary("/dev/shm".as_ref())?);
         let ports: Vec<ReservedPort> =
-            (0..9).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
+            (0..12).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
         let addresses: Vec<_> = ports.iter().map(|it| it.address).collect();
         let (public, private) = (&addresses[..3], &addresses[3..6]);
         let help = Command::new(&setup.program).args(["serve", "--help"]).output()?.stdout;
         let fix = if String::from_utf8_lossy(&help).contains("--futures") {
-            &addresses[6..]
+            &addresses[6..9]
         } else {
             &[]
         };
@@ -151,6 +151,9 @@ impl Cluster {
             });
             if let Some(address) = fix.get(number - 1) {
                 node.settings[FIX_PORT] = address.to_string().into();
+            }
+            if setup.has_faults {
+                node.settings[STANDBY_PORT] = addresses[8 + number].to_string().into();
             }
             nodes.push(node);
         }

@@ -6,6 +6,7 @@ use crate::client::TOKEN;
 
 /// A node with this setting also gets a futures contract: both came with one release.
 pub(crate) const FIX_PORT: &str = "fix.order_entry";
+pub(crate) const STANDBY_PORT: &str = "standby.listen";
 pub(crate) const SEGMENT_BYTES: u64 = 64 << 10;
 const CONTRACT: &str = r#"
 [[contract]]

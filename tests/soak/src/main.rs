@@ -28,6 +28,7 @@ mod node_actions;
 mod probes;
 mod record;
 mod scenarios;
+mod standby;
 mod training;
 mod upgrade;
 mod verdicts;
@@ -45,6 +46,7 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 
 use cluster::{Cluster, Setup};
 use record::unix_ms;
+use standby::Standby;
 use verdicts::Check;
 use workload::{Load, Workload};
 
@@ -122,7 +124,10 @@ fn run(test: Test) -> Result<bool> {
             let (seed, program) = (seed_or_fresh(seed), binary(&program, "--program")?);
             let setup = Setup { seed, program, has_faults: true, interrupted };
             let length = Duration::from_secs(u64::from(minutes) * 60);
-            run_test(&setup, Load::FAULTS, &Check::of_faults(), |it| scenarios::run(it, length))
+            run_test(&setup, Load::FAULTS, &Check::of_faults(), |cluster, standby| {
+                let started = Standby::start(cluster)?;
+                scenarios::run(cluster, standby.insert(started), length)
+            })
         }
         Test::Upgrade { seed, from, program } => {
             let (from, program) = (binary(&from, "--from")?, binary(&program, "--program")?);
@@ -132,7 +137,9 @@ fn run(test: Test) -> Result<bool> {
             );
             let seed = seed_or_fresh(seed);
             let setup = Setup { seed, program: from, has_faults: false, interrupted };
-            run_test(&setup, Load::UPGRADE, &Check::of_upgrade(), |it| upgrade::run(it, &program))
+            run_test(&setup, Load::UPGRADE, &Check::of_upgrade(), |cluster, _| {
+                upgrade::run(cluster, &program)
+            })
         }
         Test::Memory { minutes, program } => memory::run(
             &binary(&program, "--program")?,
@@ -153,18 +160,21 @@ fn binary(path: &Path, flag: &str) -> Result<PathBuf> {
     path.canonicalize().with_context(advice)
 }
 
-/// Runs `script` under load, then audits the cluster. True if all `required` checks ran and none failed.
+/// Runs `script` under load, then audits the cluster, and the standby if the script has started one.
+/// True if all `required` checks ran and none failed.
 fn run_test(
     setup: &Setup,
     load: Load,
     required: &[Check],
-    script: impl FnOnce(&mut Cluster) -> Result<()>,
+    script: impl FnOnce(&mut Cluster, &mut Option<Standby>) -> Result<()>,
 ) -> Result<bool> {
     println!("soak: seed {}, {}", setup.seed, setup.program.display());
     let mut cluster = Cluster::start(setup)?;
     let client = cluster.client.clone();
     let mut workload = Workload::start(&client, load, setup.seed);
-    let outcome = probes::make_decisions(&mut cluster).and_then(|()| script(&mut cluster));
+    let mut standby = None;
+    let outcome =
+        probes::make_decisions(&mut cluster).and_then(|()| script(&mut cluster, &mut standby));
     workload.stop_requests()?;
     // Also after a failure, so that the logs can be compared.
     let outcome = outcome.and(audit::running_nodes(&mut cluster));
@@ -172,8 +182,14 @@ fn run_test(
     ensure!(!setup.interrupted.load(Ordering::Acquire), "interrupted");
     client.require(Check::Recovers, outcome);
 
+    if let Some(standby) = &mut standby {
+        client.require(Check::Switchover, standby.take_over(&mut cluster));
+    }
     let outcome = audit::folders(&mut cluster);
     client.require(Check::FoldersIntact, outcome);
+    if let Some(standby) = &standby {
+        client.require(Check::Switchover, standby.compare(&cluster));
+    }
     let required: Vec<Check> =
         required.iter().copied().filter(|it| cluster.can_check(*it)).collect();
     let (table, is_passed) = client.verdicts().summary(&required);
@@ -182,6 +198,7 @@ fn run_test(
     match is_passed {
         true => println!("passed: seed {}", setup.seed),
         false => {
+            standby.iter_mut().for_each(Standby::keep_folder);
             let folder = cluster.keep_folder();
             println!("FAILED: seed {}; record and logs: {}", setup.seed, folder.display());
         }

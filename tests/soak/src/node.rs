@@ -152,6 +152,13 @@ impl Node {
         self.run(words, &self.data)
     }
 
+    /// The hashes of its state and of all events after this command.
+    pub(crate) fn hashes_at(&self, sequence: u64) -> Result<String> {
+        let replay = self.tool(&["replay", "--quiet", "--to", &sequence.to_string()])?;
+        let line = replay.lines().find(|line| line.starts_with("sequence"));
+        Ok(line.context("`outcry replay` printed no hashes")?.to_owned())
+    }
+
     /// The sequence of the oldest command in its log.
     pub(crate) fn first_sequence(&self) -> Option<u64> {
         let listing = self.tool(&["inspect"]).ok()?;

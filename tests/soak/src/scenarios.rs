@@ -19,6 +19,7 @@ use crate::probes::{
     remove_log_up_to, victim_and_source,
 };
 use crate::record::{Ms, seconds};
+use crate::standby::Standby;
 use crate::verdicts::Check;
 use crate::workload::SUBSCRIBE;
 use crate::{branch_actions, node_actions};
@@ -55,7 +56,7 @@ const DAMAGE_SETUPS_MAX: usize = 5;
 const DAY_S: i64 = 86_400;
 
 /// Runs scenarios for `length`, and for at least one complete round.
-pub(crate) fn run(cluster: &mut Cluster, length: Duration) -> Result<()> {
+pub(crate) fn run(cluster: &mut Cluster, standby: &mut Standby, length: Duration) -> Result<()> {
     let end = cluster.client.now() + length.as_millis() as Ms;
     for round in 0.. {
         for (name, scenario) in cluster.shuffled(SCENARIOS) {
@@ -64,7 +65,9 @@ pub(crate) fn run(cluster: &mut Cluster, length: Duration) -> Result<()> {
             }
             println!("{:>9}  {name}", seconds(cluster.client.now()));
             cluster.client.record.write("scenario", 0, &json!(name));
+            standby.inject_fault(cluster);
             scenario(cluster).and_then(|()| cluster.recover()).context(name)?;
+            standby.recover(cluster).context(name)?;
             let [node, ..] = cluster.shuffled(NODES);
             probes::check_decisions(cluster, node)?;
             probes::check_disconnect(cluster, node)?;

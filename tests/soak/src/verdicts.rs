@@ -48,6 +48,8 @@ pub(crate) enum Check {
     Copy,
     Skip,
     FullDisk,
+    StandbyFollows,
+    Switchover,
     NoTradingGap,
     RulesWait,
     RulesRise,
@@ -61,7 +63,7 @@ enum Test {
 }
 
 /// Each check with the test that must exercise it.
-const CHECKS: [(Check, Test, &str); 43] = [
+const CHECKS: [(Check, Test, &str); 45] = [
     (Check::Durable, Test::Both, "an acknowledged command is in the log"),
     (Check::Once, Test::Both, "no command is executed twice"),
     (Check::RejectedStaysOut, Test::Both, "a rejected command is not executed"),
@@ -102,6 +104,8 @@ const CHECKS: [(Check, Test, &str); 43] = [
     (Check::Copy, Test::Faults, "a started copy leaves the original alone"),
     (Check::Skip, Test::Faults, "a skipped command stays skipped"),
     (Check::FullDisk, Test::Faults, "a full disk rejects orders and accepts cancels"),
+    (Check::StandbyFollows, Test::Faults, "the standby catches up after each fault"),
+    (Check::Switchover, Test::Faults, "after a switchover both sites have equal events"),
     (Check::NoTradingGap, Test::Upgrade, "trading never stops"),
     (Check::RulesWait, Test::Upgrade, "the rules stay while an old node is a member"),
     (Check::RulesRise, Test::Upgrade, "the new rules apply after the last upgrade"),
