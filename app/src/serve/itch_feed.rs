@@ -39,6 +39,10 @@ impl PreparedItch {
                 options.requests.is_none() && options.snapshots.is_none(),
                 "itch.requests and itch.snapshots need the feed: set itch.groups, such as 239.255.77.1:9100"
             );
+            ensure!(
+                options.xdp_interface.is_none(),
+                "itch.xdp_interface needs the feed: set itch.groups, such as 239.255.77.1:9100"
+            );
             None
         } else {
             Some(Sockets::bind(options.clone())?)

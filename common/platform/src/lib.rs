@@ -3,6 +3,8 @@
 //! Where Linux has a better way than POSIX, a Linux build contains both, and `OUTCRY_PLATFORM=portable` selects the
 //! one that macOS uses.
 
+#[cfg_attr(not(target_os = "linux"), path = "no_af_xdp.rs")]
+pub mod af_xdp;
 pub mod detach;
 pub mod faketime;
 pub mod idle_polls;

@@ -20,6 +20,8 @@ pub struct ItchState {
     pub sequence: u64,
     pub last_message: u64,
     pub left_out: u64,
+    /// Why no packet can be sent, with the next step.
+    pub problem: Option<String>,
     /// Counts by result.
     pub packets: Vec<(&'static str, u64)>,
     pub requests: Vec<(&'static str, u64)>,

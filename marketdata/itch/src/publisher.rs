@@ -10,6 +10,7 @@ mod resume;
 mod run;
 mod snapshots;
 mod state;
+mod xdp_output;
 
 use std::net::{TcpListener, UdpSocket};
 use std::sync::Arc;

@@ -1,6 +1,7 @@
 //! `outcry doctor`: finds settings of this machine that cost latency or safety, and suggests fixes. Each
 //! check is a function of a [`Machine`], so that tests can supply fake machines.
 
+mod af_xdp;
 mod certificate;
 mod machine;
 mod measure;
@@ -42,6 +43,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("container network", network::container),
     ("network buffers", network::listen_backlog),
     ("TCP fast open", network::fast_open),
+    ("AF_XDP", |machine| af_xdp::check(machine.xdp_interface.as_deref())),
     ("TLS certificate", |machine| machine.certificate.clone()),
 ];
 

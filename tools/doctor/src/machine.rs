@@ -31,6 +31,7 @@ pub(super) struct Machine {
     pub(super) files_needed: u64,
     pub(super) files_max: u64,
     pub(super) user: u32,
+    pub(super) xdp_interface: Option<String>,
     pub(super) measured: Measurements,
     /// The result of reading the TLS certificate.
     pub(super) certificate: Finding,
@@ -50,6 +51,7 @@ impl Machine {
         Ok(Machine {
             root: PathBuf::from("/"),
             measured: Measurements::here(existing(&data))?,
+            xdp_interface: local.itch.xdp_interface.clone(),
             certificate,
             data,
             durability: local.durability,

@@ -28,6 +28,7 @@ fn machine(root: &Path, files: &[(&str, &str)]) -> Machine {
         files_needed: 9_000,
         files_max: 9_000,
         user: 0,
+        xdp_interface: None,
         certificate: Finding::fine("tls.mode is off"),
         measured: Measurements { sync: Some(Timings::default()), ..Measurements::default() },
     }

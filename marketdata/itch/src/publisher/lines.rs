@@ -9,10 +9,27 @@ use tracing::warn;
 
 use super::options::Options;
 use super::state::{Metrics, count};
+use super::xdp_output::XdpOutput;
+
+#[derive(Debug)]
+struct Line {
+    /// With AF_XDP it only reserves its port.
+    socket: UdpSocket,
+    source_port: u16,
+    group: SocketAddrV4,
+}
+
+impl Line {
+    fn open(group: SocketAddrV4, options: &Options) -> std::io::Result<Line> {
+        let (socket, group) = open_line(group, options.interface, options.ttl)?;
+        Ok(Line { source_port: socket.local_addr()?.port(), socket, group })
+    }
+}
 
 #[derive(Debug)]
 pub(super) struct Lines {
-    lines: Vec<(UdpSocket, SocketAddrV4)>,
+    lines: Vec<Line>,
+    xdp: Option<XdpOutput>,
     drop_percent: u64,
     random: Random,
     has_warned: bool,
@@ -21,7 +38,7 @@ pub(super) struct Lines {
 impl Lines {
     pub(super) fn open(options: &Options) -> Result<Lines> {
         let open = |group: &SocketAddrV4| {
-            open_line(*group, options.interface, options.ttl).with_context(|| {
+            Line::open(*group, options).with_context(|| {
                 format!(
                     "cannot send multicast to {group} from {}; itch.interface must be an address of this \
                      machine, on an interface that is up",
@@ -32,6 +49,7 @@ impl Lines {
         let lines = options.groups.iter().map(open).collect::<Result<_>>()?;
         Ok(Lines {
             lines,
+            xdp: options.xdp_interface.as_ref().map(|name| XdpOutput::new(name, options.ttl)),
             drop_percent: options.drop_percent.into(),
             random: Random::new(1),
             has_warned: false,
@@ -39,14 +57,25 @@ impl Lines {
     }
 
     pub(super) fn groups(&self) -> Vec<SocketAddrV4> {
-        self.lines.iter().map(|(_, group)| *group).collect()
+        self.lines.iter().map(|line| line.group).collect()
     }
 
-    /// Sends a packet on each line. A failure is a lost packet, which receivers recover from.
+    /// Call this regularly, also on a follower, so that a problem shows before that node leads.
+    pub(super) fn check(&mut self, metrics: &Metrics) {
+        self.xdp.iter_mut().for_each(|xdp| xdp.check(metrics));
+    }
+
+    pub(super) fn flush(&mut self, metrics: &Metrics) {
+        self.xdp.iter_mut().for_each(|xdp| xdp.flush(metrics));
+    }
+
+    /// Sends a packet on each line, at the latest with the next flush. A failure is a lost packet, which receivers recover from.
     pub(super) fn send(&mut self, packet: &[u8], metrics: &Metrics) {
-        for (socket, group) in &self.lines {
+        for Line { socket, source_port, group } in &self.lines {
             if self.random.chance(self.drop_percent, 100) {
                 count(&metrics.dropped_packets);
+            } else if let Some(xdp) = &mut self.xdp {
+                xdp.queue(*source_port, *group, packet, metrics);
             } else if let Err(error) = socket.send(packet) {
                 count(&metrics.failed_packets);
                 if !std::mem::replace(&mut self.has_warned, true) {

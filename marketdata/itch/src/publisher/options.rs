@@ -9,6 +9,8 @@ pub struct Options {
     pub groups: Vec<SocketAddrV4>,
     /// The address of the interface from which packets are sent.
     pub interface: Ipv4Addr,
+    /// The name of the interface on which packets are sent through AF_XDP, instead of through UDP sockets.
+    pub xdp_interface: Option<String>,
     pub ttl: u8,
     pub requests: Option<SocketAddr>,
     pub snapshots: Option<SocketAddr>,
@@ -25,6 +27,7 @@ impl Default for Options {
         Options {
             groups: Vec::new(),
             interface: Ipv4Addr::LOCALHOST,
+            xdp_interface: None,
             ttl: 0,
             requests: None,
             snapshots: None,

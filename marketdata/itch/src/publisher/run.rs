@@ -251,6 +251,7 @@ impl<'a, 'scope> Feed<'a, 'scope> {
         let shared = self.translation.shared;
         let is_leader = self.translation.log.exchange.is_leader();
         shared.metrics.is_sending.store(is_leader, Ordering::Relaxed);
+        self.lines.check(&shared.metrics);
         if !is_leader {
             shared.state().messages.skip_unsent();
             // A new leader sends a heartbeat at once, so that receivers request what they have missed.
@@ -260,8 +261,13 @@ impl<'a, 'scope> Feed<'a, 'scope> {
         while let Some(packet) = self.next_packet() {
             let now = self.pace();
             self.lines.send(&packet, &shared.metrics);
+            // At least once a millisecond, also in a long burst that is too slow to need a pause.
+            if self.burst.1 == 1 {
+                self.lines.flush(&shared.metrics);
+            }
             self.heartbeat_at = now + HEARTBEAT_INTERVAL;
         }
+        self.lines.flush(&shared.metrics);
         true
     }
 
@@ -276,6 +282,7 @@ impl<'a, 'scope> Feed<'a, 'scope> {
     /// Waits until the next packet may be sent. Returns the time.
     fn pace(&mut self) -> Instant {
         if self.burst.1 >= PACKETS_PER_MILLISECOND {
+            self.lines.flush(&self.translation.shared.metrics);
             thread::sleep(MILLISECOND.saturating_sub(self.burst.0.elapsed()));
         }
         let now = Instant::now();

@@ -63,15 +63,22 @@ pub struct Metrics {
     /// Connections of the snapshot service, by their result.
     pub snapshots: AtomicU64,
     pub failed_snapshots: AtomicU64,
+    problem: Mutex<Option<String>>,
 }
 
 impl Metrics {
+    /// Why no packet can be sent.
+    pub(super) fn problem(&self) -> MutexGuard<'_, Option<String>> {
+        self.problem.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     pub fn state(&self) -> ItchState {
         ItchState {
             is_sending: self.is_sending.load(Relaxed),
             sequence: self.sequence.load(Relaxed),
             last_message: self.last_message.load(Relaxed),
             left_out: self.left_out.load(Relaxed),
+            problem: self.problem().clone(),
             packets: vec![
                 ("sent", self.packets.load(Relaxed)),
                 ("dropped", self.dropped_packets.load(Relaxed)),

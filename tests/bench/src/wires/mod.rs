@@ -23,6 +23,7 @@
 //! **CPU time** counts all threads of a new server under the workload of the WebSocket API benchmark, at 20,000
 //! orders a second and at saturation. The feed sends on two lines and has no receiver.
 
+mod af_xdp;
 mod arrivals;
 mod compare;
 mod cost;
@@ -58,6 +59,9 @@ pub struct Arguments {
     /// Orders and cancels in each run of the part `protocols`
     #[arg(long, default_value_t = 120_000, value_parser = clap::value_parser!(u64).range(1..))]
     requests: u64,
+    /// Set by the part `xdp`, which starts this program again in a network namespace
+    #[arg(long, hide = true)]
+    in_namespace: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -72,10 +76,15 @@ enum Part {
     Export,
     /// FIX and SBE beside JSON: CPU time and delay of an order, and CPU time of a stream message
     Protocols,
+    /// CPU time and delay of a multicast datagram, through AF_XDP and through a UDP socket
+    Xdp,
 }
 
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     let &Arguments { rounds, messages, seconds, requests, .. } = arguments;
+    if arguments.in_namespace {
+        return af_xdp::measure(rounds, messages, print);
+    }
     print(&machine::describe());
     print("A ratio of delays or costs is the median of the rounds' ratios.");
     let folder = tempfile::tempdir()?;
@@ -87,6 +96,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
             Part::Cpu => cost::cpu(rounds, &arguments.rates, seconds, folder.path(), print)?,
             Part::Export => cost::export(rounds, &arguments.rates, seconds, print)?,
             Part::Protocols => protocols::run(rounds, requests, messages, print)?,
+            Part::Xdp => af_xdp::run(rounds, messages, print)?,
         }
     }
     Ok(())

@@ -35,6 +35,16 @@ pub(super) const SETTINGS: &[Setting] = &[
         }),
     },
     Setting {
+        key: "itch.xdp_interface",
+        default: "",
+        about: "Network interface on which the packets are sent [through AF_XDP](itch.md#sending-through-af_xdp), \
+                in place of `itch.interface`. Receivers on this machine then get nothing.",
+        value: Text("a name, such as eth1; empty: UDP sockets", |local, text| {
+            local.itch.xdp_interface = (!text.is_empty()).then(|| text.to_owned());
+            Some(())
+        }),
+    },
+    Setting {
         key: "itch.ttl",
         default: "0",
         about: "Time to live of the packets. 0 keeps them on this machine, and 1 in its subnet.",
