@@ -4,7 +4,7 @@ use std::fs;
 
 use drill::{Links, Rule};
 use outcry::copies;
-use sdk::Signal;
+use sdk::{ReservedPort, Signal};
 use serde_json::json;
 use test_support::until;
 
@@ -91,7 +91,12 @@ fn no_order_is_acknowledged_while_the_data_folder_is_missing() {
 #[test]
 fn a_forced_recovery_reuses_no_id_and_fences_the_old_nodes_when_they_return() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, mut servers) = three(folder.path(), |it| it);
+    let port = ReservedPort::take().unwrap();
+    let address = port.address.to_string();
+    let (settings, mut servers) = three(folder.path(), |setting| {
+        let listen = if setting.data().ends_with("3/data") { address.as_str() } else { "" };
+        setting.set("standby.listen", listen)
+    });
     let key = servers[0].key("demo-a", &["TRADE", "USER_DATA", "UNLIMITED"]);
     let order_id = |server: &Server| {
         let reply = Trader::new(server, &key).limit(SYMBOL, "BUY", "1", "90");
@@ -115,11 +120,13 @@ fn a_forced_recovery_reuses_no_id_and_fences_the_old_nodes_when_they_return() {
     }
     assert!(until("an order on the new side", || order_id(&alone)) > lost);
 
-    drop(old);
-    for setting in &settings[..2] {
-        fs::remove_dir_all(setting.data()).unwrap();
-        copy_key(&settings[2], setting);
-    }
+    old.into_iter().for_each(Server::stop);
+    let data = settings[0].data();
+    output(|out| outcry::standby::rejoin(&data, &[address], out)).unwrap();
+    let listed = fs::read_to_string(data.join("lost.json")).unwrap();
+    assert!(listed.contains(&format!("\"orderId\": {lost},")), "{listed}");
+    fs::remove_dir_all(settings[1].data()).unwrap();
+    copy_key(&settings[2], &settings[1]);
     let emptied = start_all(&settings[..2]);
     until("all are ready", || emptied.iter().chain([&alone]).all(is_ready));
     until("an order", || order_id(&emptied[0]));
