@@ -3,7 +3,7 @@ import { fill, grouped, h } from './base.js';
 import { S } from './net.js';
 
 const cards = h('div', { class: 'nodes standbys' });
-const problems = h('ul', { class: 'problems warn' });
+const problems = h('ul', { class: 'site-problems warn' });
 export const standbySection = h('section', {}, h('h3', {}, 'Standby'), cards, problems);
 
 /** @param {number} ms */
