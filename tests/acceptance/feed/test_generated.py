@@ -56,12 +56,13 @@ def test_a_change_of_source_cancels_the_demos_orders_and_is_no_profit(binary, ve
         assert until(lambda: buy(account), "a purchase") > 10_000
         order = {"symbol": "BTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001"}
         account.call("POST", "/api/v3/order", price="50000", **order)
+        trades = account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT")
 
     with demo(binary, tmp_path, "--mirror=binance:BTCUSDT", *venue.settings()) as exchange, venue.trading():
         until(lambda: is_following(exchange), "the mirror")
         account = Rest.of_demo(exchange.env, "A")
         assert account.call("GET", "/api/v3/openOrders", symbol="BTCUSDT") == []
-        assert len(account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT")) == 1
+        assert account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT") == trades != []
         assert until(lambda: buy(account), "a purchase") < 101
         performance = Admin.of_demo(exchange.env).call("GET", "accounts/demo-a/performance")
         assert abs(float(performance["tradingProfit"])) < 0.01, json.dumps(performance)
