@@ -155,7 +155,7 @@ fn an_error_in_a_file_is_reported_with_its_location() {
     check(
         "x = 1",
         "t.toml:1:1: unknown key `x` in the file; allowed: server, tls, data, log, \
-         threads, limits, cluster, admin, history, latency, feed, fanout, itch, fix, report, faults, synthetic, demo, venue, instrument, contract, \
+         threads, limits, cluster, standby, admin, history, latency, feed, fanout, itch, fix, report, faults, synthetic, demo, venue, instrument, contract, \
          mirror, account, deposit, fees, rate_limit, risk, fault",
     );
     check(

@@ -70,6 +70,7 @@ fn what_is_counted_is_shown_and_documented() {
             "outcry_fix_",
             "outcry_itch_",
             "outcry_report_",
+            "outcry_standby_",
         ];
         elsewhere.iter().any(|it| name.starts_with(it))
     };

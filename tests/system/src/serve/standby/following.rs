@@ -72,6 +72,9 @@ fn a_cut_link_raises_the_lag_on_both_sides_and_ends_signed_reads() {
     let order = bid(&primary, &key);
     for server in [&primary, &standby] {
         wait_for(server, "/readyz", "standby.lag_max_ms is 1000");
+        for name in ["lag_seconds", "behind_commands", "late"] {
+            wait_for(server, "/metrics", &format!("\noutcry_standby_{name}{{standby="));
+        }
     }
     assert!(site_status(&primary)["standbys"][0]["behindCommands"].as_u64() > Some(0));
     assert!(is_ready(&primary));
