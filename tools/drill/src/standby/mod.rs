@@ -81,6 +81,9 @@ fn run(
     let delay = Rule::Delayed(Duration::from_millis(args.delay));
     let mut drill = Drill { traders, sites, client, standby: nodes + 1, delay, epoch, signals };
     drill.set_links(delay)?;
+    // A link counts on its shortest round trip, so one from before the delay would overstate the lag.
+    drill.act(drill.standby, NodeAction::Stop)?;
+    drill.act(drill.standby, NodeAction::Start)?;
 
     let lags_ms = drill.trade_undisturbed(drill.standby)?;
     progress("the primary's site is lost, and the standby is promoted with --force");
