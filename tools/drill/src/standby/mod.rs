@@ -27,6 +27,8 @@ use report::Report;
 
 /// The time of undisturbed trading before each takeover.
 const CALM: Duration = Duration::from_secs(2);
+/// A standby that has just started still catches up, so its lag is sampled only after this long.
+const WARM_UP: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The node of the first site that becomes the standby, and then the primary again.
@@ -173,8 +175,8 @@ impl Drill<'_> {
         let began = Instant::now();
         let mut lags_ms = Vec::new();
         self.wait_for("undisturbed trading", |drill| {
-            lags_ms.extend(lag_ms(drill));
-            Ok((began.elapsed() > CALM).then_some(()))
+            lags_ms.extend(lag_ms(drill).filter(|_| began.elapsed() > WARM_UP));
+            Ok((began.elapsed() > WARM_UP + CALM).then_some(()))
         })?;
         Ok(lags_ms)
     }
