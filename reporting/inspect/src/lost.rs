@@ -1,4 +1,4 @@
-//! `lost.json`: what a former primary has executed after the last command that it shares with the new one.
+//! Builds `lost.json`: the orders, fills and transfers that a former primary has and the new one lacks.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! What the stages share with the threads of the standby's links: the epochs of the engine, and the frames and
-//! commands that wait for the log.
+//! State shared between the node's stages and the threads of the standby links: the engine's epochs, and a queue of
+//! frames and commands for the log.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, OnceLock};

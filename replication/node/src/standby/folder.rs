@@ -1,4 +1,4 @@
-//! The data folder before a start: whether it is a standby, or becomes one.
+//! Checks a data folder against the standby settings before a start, and turns an empty one into a standby.
 
 use std::path::Path;
 use std::thread;

@@ -3,12 +3,12 @@
 //!
 //! | files | purpose |
 //! |---|---|
-//! | `role_file`, `folder` | what makes a folder a standby, and the check before a start |
-//! | `flags` | what the stages share with the links' threads |
-//! | `links`, `session`, `messages`, `peers` | the threads, one connection, its messages, and what the other ends report |
+//! | `role_file`, `folder` | the file that marks a standby, and the check before a start |
+//! | `flags` | state shared between the stages and the link threads |
+//! | `links`, `session`, `messages`, `peers` | the threads, one connection, its messages, and the status of each peer |
 //! | `sender` | on the primary: sends frames and snapshots |
 //! | `follower`, `lag` | on the standby: receives them, and measures the lag |
-//! | `site` | the status, and what all threads share |
+//! | `site` | the node's status, and the shared state of the link threads |
 //! | `promotion`, `rejoin` | the operator's commands |
 
 pub(crate) mod flags;

@@ -1,4 +1,4 @@
-//! What the other ends of a node's links have reported.
+//! The last status of each peer on a standby link. It is used to list standbys and to detect a split.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! A node's part in the replication between sites: its status, and what the threads of its links share.
+//! A node's role, lag and status as a primary or standby, and the shared state of its link threads.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

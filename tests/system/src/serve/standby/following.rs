@@ -1,4 +1,4 @@
-//! What a standby serves, and how it follows through faults of its link and of its primary.
+//! Tests of a standby's reads, and of its replication during faults of the link and the primary.
 
 use std::net::TcpListener;
 use std::sync::atomic::{AtomicBool, Ordering};
