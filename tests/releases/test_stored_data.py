@@ -9,6 +9,10 @@ from support.exchange import launch
 from support.rest import Rest
 from support.wait import until
 
+SERVED = [
+    *((release, name) for release in RELEASES for name in ["serve", "killed"]),
+    *((release, "promoted") for release in since("0.5")),
+]
 LOGS = [
     *((release, "sim") for release in RELEASES),
     *((release, "market") for release in since("0.2")),
@@ -20,8 +24,7 @@ def test_the_folders_are_those_of_the_listed_releases():
     assert {folder.name for folder in FOLDER.glob("[0-9]*")} == set(RELEASES)
 
 
-@pytest.mark.parametrize("name", ["serve", "killed"])
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize(("release", "name"), SERVED)
 def test_a_server_has_the_stored_state(serve_archive, release, name):
     with serve_archive(release, name) as exchange:
         assert_stored_state(release, name, exchange.env["BASE_HTTP"], exchange.env)
