@@ -11,7 +11,7 @@ from pathlib import Path
 
 from support.paths import CACHE
 
-UV = "uv>=0.9,<1"
+UV = "uv>=0.14,<1"
 INSTALL_SECONDS = 900
 # A download can fail for reasons that have nothing to do with the change under test.
 INSTALL_ATTEMPTS = 2
@@ -58,7 +58,7 @@ def uv(*arguments: str | Path) -> None:
         run_installer(folder / "bin/pip", "install", "--quiet", UV)
 
     program = cached("python", [sys.version, UV], fill) / "bin/uv"
-    run_installer(program, "--quiet", "--native-tls", "--cache-dir", CACHE / "uv", *arguments)
+    run_installer(program, "--quiet", "--system-certs", "--cache-dir", CACHE / "uv", *arguments)
 
 
 def python_packages(*requirements: str) -> Path:
