@@ -1,36 +1,37 @@
-//! `cargo xtask check`: the quick check of the edit loop. It runs the formatter, tidy, clippy, the tests of the
-//! changed crates, and the tests of the engine's rules.
+//! `cargo xtask check`: the quick check of the edit loop. It runs the formatter, tidy, the tests that
+//! [cover the change](crate::coverage), and clippy.
 
 use crate::cargo::{call, cargo, output};
-use crate::files::SYSTEM_TESTS;
+use crate::coverage::Coverage;
+use crate::crates::Row;
+use crate::files::tree;
 use crate::{dependencies, testing, tidy};
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, anyhow, ensure};
+use serde_json::Value;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Instant;
 
-const RULE_TESTS: &str = "rule-tests";
+const SYSTEM_TARGET: &str = "system";
+
+/// A program of tests that cargo has built.
+struct TestProgram {
+    package: &'static str,
+    target: String,
+    /// The folder of its package, in which cargo would run it.
+    folder: PathBuf,
+    executable: PathBuf,
+}
 
 /// `since`: a commit. Without it the uncommitted changes count, or the last commit if there are none.
 pub(crate) fn run(root: &Path, since: Option<&str>) -> Result<()> {
-    let mut files = changed_files(root, since.unwrap_or("HEAD"))?;
-    if files.is_empty() && since.is_none() {
-        files = changed_files(root, "HEAD~").context("name a commit with --since")?;
+    let mut changed = changed_files(root, since.unwrap_or("HEAD"))?;
+    if changed.is_empty() && since.is_none() {
+        changed = changed_files(root, "HEAD~").context("name a commit with --since")?;
     }
-    let packages = packages_to_test(&files);
-    if files.iter().any(|file| file.starts_with(SYSTEM_TESTS)) {
-        println!(
-            "the system tests changed and are not run here: `cargo xtask test FILTER` runs them"
-        );
-    }
-    let mut tests: Vec<&str> = packages.iter().flat_map(|package| ["-p", package]).collect();
-    if packages.contains("outcry") {
-        // Leaves out the system tests, which take minutes.
-        tests.extend(["--lib", "--bins"]);
-    }
-    // Runs on the entire workspace, because cargo checks only what changed and the crates that use it.
-    let clippy = ["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"];
+    let uses = dependencies::direct_uses(root).map_err(|error| anyhow!(error))?;
+    let coverage = Coverage::of(&changed, &uses, &tree(root)?);
 
     let started = Instant::now();
     let step = |name: &str| println!("── {name} (after {} s)", started.elapsed().as_secs());
@@ -38,11 +39,34 @@ pub(crate) fn run(root: &Path, since: Option<&str>) -> Result<()> {
     call(cargo(root).args(["fmt", "--all", "--check"])).context("run `cargo fmt --all`")?;
     step("tidy");
     tidy::run(root)?;
+    step("build the tests");
+    let programs = build_tests(root)?;
+    testing::with_skip_log(root, |skip_log| {
+        for program in &programs {
+            if program.target != SYSTEM_TARGET && coverage.packages.contains(program.package) {
+                step(&format!("tests of {}", program.package));
+                call(program.command(skip_log)?.arg("--quiet"))?;
+            }
+        }
+        if coverage.system_tests.is_empty() {
+            return Ok(());
+        }
+        step(&format!("system tests: {}", listed(&coverage.system_tests)));
+        let system = programs.iter().find(|program| program.target == SYSTEM_TARGET);
+        run_system_tests(system.context("cargo has built no system tests")?, &coverage, skip_log)
+    })?;
     step("clippy");
-    call(cargo(root).args(clippy))?;
-    step(&format!("tests of {}", Vec::from_iter(packages).join(", ")));
-    testing::run(root, &tests)?;
+    // On the entire workspace, because cargo checks only what changed and the crates that use it.
+    call(cargo(root).args(["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]))?;
     println!("check passed in {} s", started.elapsed().as_secs());
+    if !coverage.changed_helpers.is_empty() {
+        let helpers = listed(&coverage.changed_helpers);
+        println!("not run: the system tests that use {helpers}; `cargo xtask test` runs them");
+    }
+    if !coverage.suites.is_empty() {
+        let suites = listed(&coverage.suites);
+        println!("not run: the acceptance suites {suites}; `.ci/run acceptance` runs them");
+    }
     Ok(())
 }
 
@@ -53,28 +77,52 @@ fn changed_files(root: &Path, since: &str) -> Result<Vec<String>> {
     Ok((changed + &new).split_terminator('\0').map(str::to_owned).collect())
 }
 
-/// The crates of these files, and the crates in the same top-level folder that use them: most tests of the
-/// gateway's core lie in its APIs.
-fn packages_to_test(files: &[String]) -> BTreeSet<&'static str> {
-    let changed = files.iter().flat_map(|file| dependencies::affected_packages(file));
-    changed.chain([RULE_TESTS]).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_change_selects_its_crate_its_users_in_the_same_folder_and_the_rules() {
-        for (file, expected) in [
-            ("engine/src/engine.rs", "engine rule-tests"),
-            ("common/store/src/ring.rs", "bus history-files rule-tests store"),
-            ("replication/raft/Cargo.toml", "node replication rule-tests"),
-            ("replication/node/src/lib.rs", "node rule-tests"),
-            ("application.md", "rule-tests"),
-        ] {
-            let found = Vec::from_iter(packages_to_test(&[file.to_owned()]));
-            assert_eq!(found.join(" "), expected, "{file}");
+/// Builds as `cargo xtask test` does. With `-p`, cargo would resolve other features, and compile many packages again.
+fn build_tests(root: &Path) -> Result<Vec<TestProgram>> {
+    let arguments = ["test", "--workspace", "--no-run", "--message-format=json-render-diagnostics"];
+    let messages = output(cargo(root).args(arguments))?;
+    let mut programs = Vec::new();
+    for line in messages.lines() {
+        let message: Value = serde_json::from_str(line).context("a message of cargo")?;
+        if message["profile"]["test"] == true {
+            programs.push(TestProgram::of(root, &message).context(format!("cargo said {line}"))?);
         }
     }
+    programs.sort_by_key(|program| program.package);
+    Ok(programs)
+}
+
+impl TestProgram {
+    fn of(root: &Path, artifact: &Value) -> Option<TestProgram> {
+        let manifest = Path::new(artifact["manifest_path"].as_str()?);
+        Some(TestProgram {
+            package: Row::of_file(manifest.strip_prefix(root).ok()?.to_str()?)?.package,
+            target: artifact["target"]["name"].as_str()?.to_owned(),
+            folder: manifest.parent()?.to_owned(),
+            executable: artifact["executable"].as_str()?.into(),
+        })
+    }
+
+    fn command(&self, skip_log: &Path) -> Result<Command> {
+        let mut command = Command::new(&self.executable);
+        command.current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
+        command.env(testing::SKIP_LOG, skip_log);
+        testing::set_variables(&mut command)?;
+        Ok(command)
+    }
+}
+
+/// Passes full names, because a filter matches anywhere: `history` would also select `serve::history`.
+fn run_system_tests(program: &TestProgram, coverage: &Coverage, skip_log: &Path) -> Result<()> {
+    let list = output(program.command(skip_log)?.arg("--list"))?;
+    let names = list.lines().filter_map(|line| line.strip_suffix(": test"));
+    let selected = Vec::from_iter(names.filter(|name| coverage.has_system_test(name)));
+    ensure!(!selected.is_empty(), "no system test is in {}", listed(&coverage.system_tests));
+    let status = program.command(skip_log)?.args(["--quiet", "--exact"]).args(selected).status()?;
+    ensure!(status.success(), "{status} of the system tests");
+    Ok(())
+}
+
+fn listed(names: &BTreeSet<String>) -> String {
+    Vec::from_iter(names.iter().map(String::as_str)).join(", ")
 }

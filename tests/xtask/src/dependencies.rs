@@ -1,165 +1,13 @@
 //! The rules for dependencies between crates, checked against the manifests.
 
+use crate::crates::{ROWS, Row, TEST_SUPPORT};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use toml::{Table, Value};
 
-/// One crate, and which of our crates it may use.
-struct Row {
-    folder: &'static str,
-    package: &'static str,
-    /// Names of packages, separated by spaces, or [`ANY_ABOVE`].
-    may_use: &'static str,
-}
-
-const ANY_ABOVE: &str = "any above";
-
-/// A crate uses only crates above it.
-const ROWS: &[Row] = &[
-    row("common/protocol", "protocol", ""),
-    row("common/platform", "platform", ""),
-    row("common/platform/preload", "preload", ""),
-    row("common/cli-support", "cli-support", "protocol"),
-    row("common/tls", "tls", ""),
-    row("common/websocket", "websocket", "protocol"),
-    row("common/json-scan", "json-scan", ""),
-    row("common/methods", "methods", ""),
-    row("common/status", "status", ""),
-    row("common/fix", "fix", "protocol"),
-    row("common/sbe", "sbe", "protocol fix"),
-    row("common/store", "store", "protocol platform"),
-    row("common/history-files", "history-files", "protocol store"),
-    row("common/bus", "bus", "protocol platform store history-files"),
-    row("common/story", "story", "protocol"),
-    row("engine", "engine", "protocol"),
-    row("replication/sequencer", "sequencer", "protocol store"),
-    row("replication/raft", "replication", "protocol store"),
-    row(
-        "replication/node",
-        "node",
-        "protocol platform cli-support status store history-files bus story engine sequencer replication",
-    ),
-    row("marketdata/generator", "generator", "protocol"),
-    row("marketdata/views", "marketdata", "protocol history-files generator"),
-    row("marketdata/mock-venue", "mock-venue", "protocol generator marketdata"),
-    row("marketdata/feed", "feed", "protocol json-scan store bus marketdata"),
-    row("marketdata/mirror", "mirror", "protocol platform bus marketdata feed"),
-    row("marketdata/itch", "itch", "protocol platform cli-support tls status store bus marketdata"),
-    row(
-        "marketdata/recordings",
-        "recordings",
-        "protocol cli-support json-scan engine generator marketdata feed",
-    ),
-    row("gateway/accounts", "accounts", "protocol history-files"),
-    row("gateway/fix-sessions", "fix-sessions", "protocol fix marketdata accounts"),
-    row(
-        "gateway/core",
-        "gateway-core",
-        "protocol platform tls websocket json-scan methods status history-files marketdata accounts",
-    ),
-    row(
-        "gateway/binance/streams",
-        "binance-streams",
-        "protocol websocket sbe marketdata gateway-core",
-    ),
-    row(
-        "gateway/binance/api",
-        "binance-api",
-        "protocol websocket json-scan methods sbe marketdata accounts gateway-core binance-streams",
-    ),
-    row(
-        "gateway/binance/spot",
-        "binance-spot",
-        "protocol websocket methods sbe marketdata accounts gateway-core binance-streams binance-api",
-    ),
-    row(
-        "gateway/binance/futures",
-        "binance-futures",
-        "protocol methods marketdata accounts gateway-core binance-streams binance-api",
-    ),
-    row(
-        "gateway/faults",
-        "gateway-faults",
-        "protocol websocket methods fix sbe marketdata accounts gateway-core binance-api binance-spot binance-futures",
-    ),
-    row(
-        "gateway/fix",
-        "gateway-fix",
-        "protocol tls methods fix sbe marketdata accounts fix-sessions gateway-core binance-api binance-spot gateway-faults",
-    ),
-    row(
-        "gateway/server",
-        "gateway",
-        "protocol methods status generator marketdata accounts gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-fix",
-    ),
-    row("gateway/fanout", "fanout", "protocol status bus marketdata binance-streams"),
-    row("clients/sdk", "sdk", "protocol platform tls"),
-    row("clients/bots", "bots", "protocol tls sdk"),
-    row("tools/load", "load", "protocol platform tls websocket fix sbe sdk"),
-    row("tools/top", "top", "protocol sdk"),
-    row("clients/colo", "colo", "protocol bus marketdata accounts"),
-    row("reporting/html-page", "html-page", "protocol"),
-    row("reporting/pnl", "pnl", "protocol"),
-    row("reporting/history", "history", "protocol cli-support store bus marketdata accounts pnl"),
-    row(
-        "reporting/inspect",
-        "inspect",
-        "protocol cli-support store bus story engine node marketdata",
-    ),
-    row("tools/random-market", "random-market", "protocol story engine"),
-    row("tools/workload", "workload", "protocol cli-support engine load"),
-    row("tools/simulation", "simulation", ANY_ABOVE),
-    row(
-        "clients/certify",
-        "certify",
-        "protocol platform cli-support methods fix sbe sdk html-page",
-    ),
-    row(
-        "clients/backtest",
-        "backtest",
-        "protocol platform cli-support marketdata feed mirror recordings gateway-core pnl html-page certify",
-    ),
-    row("tools/drill", "drill", ANY_ABOVE),
-    row("app/manual", "manual", ""),
-    row("app/config", "config", ANY_ABOVE),
-    row("tools/doctor", "doctor", "platform tls gateway-core config"),
-    row("app", "outcry", ANY_ABOVE),
-    row("tests/support", TEST_SUPPORT, "sdk"),
-    row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
-    row("tests/fuzz", "fuzz", ANY_ABOVE),
-    row("tests/bench", "bench", ANY_ABOVE),
-    row("tests/soak", "soak", "protocol platform fix sdk drill test-support"),
-    row("tests/xtask", "xtask", ""),
-];
-
-/// Every crate may use this one in its tests.
-const TEST_SUPPORT: &str = "test-support";
-
 /// The dev-dependencies of this crate are those of the system tests, which may use anything.
 const APP: &str = "app";
-
-const fn row(folder: &'static str, package: &'static str, may_use: &'static str) -> Row {
-    Row { folder, package, may_use }
-}
-
-impl Row {
-    fn allows(&self, package: &str) -> bool {
-        let mut above = ROWS.iter().take_while(|row| row.folder != self.folder);
-        above.any(|row| row.package == package)
-            && (self.may_use == ANY_ABOVE || self.may_use.split(' ').any(|it| it == package))
-    }
-}
-
-/// The crate that a file belongs to, and the crates in the same top-level folder that name it in their row.
-pub(crate) fn affected_packages(file: &str) -> Vec<&'static str> {
-    let Some(own) = ROWS.iter().find(|row| Path::new(file).starts_with(row.folder)) else {
-        return Vec::new();
-    };
-    let is_beside = |row: &&Row| row.folder.split('/').next() == own.folder.split('/').next();
-    let uses = |row: &&Row| row.may_use.split(' ').any(|it| it == own.package);
-    ROWS.iter().filter(is_beside).filter(uses).chain([own]).map(|row| row.package).collect()
-}
 
 /// All that the engine may be built from, its own dependencies' dependencies included.
 const ENGINE_CLOSURE: &[&str] = &["engine", "protocol", "hashbrown", "rkyv", "xxhash-rust"];
@@ -217,6 +65,15 @@ pub(crate) fn violations(root: &Path) -> Vec<String> {
     found.extend(stale.map(|row| format!("{}: has a row and is no member", row.folder)));
     found.extend(engine_closure(&crates));
     found
+}
+
+/// Pairs of one of our packages and a package that it uses directly.
+pub(crate) fn direct_uses(root: &Path) -> Result<Vec<(String, String)>, String> {
+    let mut uses = Vec::new();
+    for Crate { package, dependencies, .. } in workspace(root)? {
+        uses.extend(dependencies.into_iter().map(|used| (package.clone(), used.name)));
+    }
+    Ok(uses)
 }
 
 fn workspace(root: &Path) -> Result<Vec<Crate>, String> {
@@ -287,7 +144,9 @@ fn row_of(each: &Crate) -> Option<&'static Row> {
 
 fn placement(each: &Crate) -> Option<String> {
     let Crate { path, package, .. } = each;
-    row_of(each).is_none().then(|| format!("{path}: `{package}` needs a row in {}", file!()))
+    row_of(each)
+        .is_none()
+        .then(|| format!("{path}: `{package}` needs a row in tests/xtask/src/crates.rs"))
 }
 
 fn forbidden_uses(each: &Crate) -> Vec<String> {
@@ -445,6 +304,6 @@ mod tests {
 
     #[test]
     fn a_new_crate_needs_a_row() {
-        check("clients/bot", "", &[&format!("clients/bot: `new` needs a row in {}", file!())]);
+        check("clients/bot", "", &["clients/bot: `new` needs a row in tests/xtask/src/crates.rs"]);
     }
 }

@@ -4,6 +4,8 @@
 
 mod cargo;
 mod check;
+mod coverage;
+mod crates;
 mod cycles;
 mod dependencies;
 mod files;
@@ -29,8 +31,7 @@ use testing::Selection;
 
 const USAGE: &str = "\
 usage: cargo xtask <what>
-  check [--since COMMIT]       the quick check: format, tidy, clippy, the tests of the changed crates and of
-                               the engine's rules
+  check [--since COMMIT]       the quick check: format, tidy, the tests that cover the change, and clippy
   test [FILTER]                installs what the tests need, and runs them all
   release                      the fastest binary: built with profile-guided optimization
   package [--target TRIPLE | --program FILE] [wheel|npm|image|deb]
@@ -46,6 +47,7 @@ usage: cargo xtask <what>
   sbe FOLDER                   rewrites the tables of common/sbe from Binance's schema files in FOLDER
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
+  bench order [...]            instructions per order of the whole server, by stage and protocol; needs valgrind
   bench futures|pipeline|cluster|gateway|peak|day|readers|feed|measuring|report|restart|mirror|backtest|wires [...]
                                release benchmarks; further arguments go to the bench
   bench gateway --against BINARY

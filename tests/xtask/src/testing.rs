@@ -9,7 +9,7 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 /// The file to which `.ci/skip` appends what was skipped.
-const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
+pub(crate) const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
 /// Many tests wait for a server or a disk, so more of them run at once than there are cores.
 const TESTS_PER_CORE: usize = 2;
 
@@ -21,11 +21,17 @@ pub(crate) fn all(root: &Path, arguments: &[&str]) -> Result<()> {
     let mut list = cargo_test(root)?;
     list.arg("--workspace").args(arguments).args(separator);
     ensure!(lists_a_test(&mut list)?, "`cargo test {}` selects no test", arguments.join(" "));
-    run(root, &[&["--workspace", "--no-fail-fast"], arguments].concat())
+    with_skip_log(root, |log| {
+        let mut tests = cargo_test(root)?;
+        call(tests.args(["--workspace", "--no-fail-fast"]).args(arguments).env(SKIP_LOG, log))
+    })
 }
 
-/// Runs `cargo test` with these arguments. The last line names what was skipped.
-pub(crate) fn run(root: &Path, arguments: &[&str]) -> Result<()> {
+/// Calls `run_tests` with the file for [`SKIP_LOG`], and then prints what was skipped.
+pub(crate) fn with_skip_log(
+    root: &Path,
+    run_tests: impl FnOnce(&Path) -> Result<()>,
+) -> Result<()> {
     let log = match env::var_os(SKIP_LOG) {
         Some(log) => PathBuf::from(log),
         None => {
@@ -34,7 +40,7 @@ pub(crate) fn run(root: &Path, arguments: &[&str]) -> Result<()> {
             log
         }
     };
-    let outcome = call(cargo_test(root)?.args(arguments).env(SKIP_LOG, &log));
+    let outcome = run_tests(&log);
     println!("skipped: {}", skipped(&fs::read_to_string(&log).unwrap_or_default()));
     outcome
 }
@@ -64,7 +70,13 @@ pub(crate) fn path_with_tools() -> Result<OsString> {
 
 fn cargo_test(root: &Path) -> Result<Command> {
     let mut command = cargo(root);
-    command.arg("test").env("PATH", path_with_tools()?);
+    set_variables(command.arg("test"))?;
+    Ok(command)
+}
+
+/// Sets the environment variables that the tests need.
+pub(crate) fn set_variables(command: &mut Command) -> Result<()> {
+    command.env("PATH", path_with_tools()?);
     let faketime = tools_folder().map(|folder| folder.join("libfaketimeMT.so.1"));
     let faketime = faketime.filter(|library| library.exists());
     if let Some(library) = faketime.filter(|_| env::var_os("FAKETIME_LIBRARY").is_none()) {
@@ -74,7 +86,7 @@ fn cargo_test(root: &Path) -> Result<Command> {
         let threads = thread::available_parallelism()?.get() * TESTS_PER_CORE;
         command.env("RUST_TEST_THREADS", threads.to_string());
     }
-    Ok(command)
+    Ok(())
 }
 
 /// The tests of one crate whose names contain `filter`. For `outcry` these are the system tests.

@@ -3,7 +3,7 @@
 
 use crate::files::{File, Finding, tree};
 use crate::source::{float_literals, words};
-use crate::{cycles, dependencies, structure};
+use crate::{coverage, cycles, dependencies, structure};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -94,6 +94,7 @@ fn check_tree(files: &[File]) -> Vec<Finding> {
     findings.extend(broken_links(files));
     findings.extend(structure::unused_dependencies(files));
     findings.extend(cycles::cycles(files));
+    findings.extend(coverage::wrong_rows(files));
     findings.extend(structure::top_level(files));
     findings.extend(structure::unchecked_engine(files));
     findings.extend(structure::unit_tests_off(files));

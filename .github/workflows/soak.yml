@@ -1,0 +1,33 @@
+name: Soak
+
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
+
+jobs:
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [soak, soak cluster --minutes 60, soak upgrade]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+          # `soak upgrade` builds the last release from the history.
+          fetch-depth: 0
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      # For `outcry exec`, and for the full disk of `soak cluster`.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: .ci/tools --all
+      - run: echo "$HOME/.cache/outcry/bin" >>"$GITHUB_PATH"
+      - run: cargo xtask ${{ matrix.command }}

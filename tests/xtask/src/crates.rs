@@ -1,0 +1,119 @@
+//! The table of our crates: which others each may use, and which tests outside of it cover it.
+
+use std::path::Path;
+
+/// One crate. Its lists are names that are separated by spaces.
+pub(crate) struct Row {
+    pub(crate) folder: &'static str,
+    pub(crate) package: &'static str,
+    /// Packages, or [`ANY_ABOVE`].
+    may_use: &'static str,
+    /// The modules of the system tests that `cargo xtask check` runs after a change.
+    pub(crate) system_tests: &'static str,
+    /// The acceptance suites that cover it. They need a release build, so `check` only names them.
+    pub(crate) suites: &'static str,
+}
+
+const ANY_ABOVE: &str = "any above";
+
+/// Every crate may use this one in its tests.
+pub(crate) const TEST_SUPPORT: &str = "test-support";
+
+/// A crate uses only crates above it.
+pub(crate) const ROWS: &[Row] = &[
+    row("common/protocol", "protocol", "").system_tests("determinism format records_page story views"),
+    row("common/platform", "platform", "").system_tests("serve::backtest serve::processes::co_located").suites("unmodified_bots portable"),
+    row("common/platform/preload", "preload", "").system_tests("serve::backtest").suites("unmodified_bots"),
+    row("common/cli-support", "cli-support", "protocol").system_tests("ops serve::logging"),
+    row("common/tls", "tls", "").system_tests("serve::tls serve::feed_live::tls").suites("protocols"),
+    row("common/websocket", "websocket", "protocol").system_tests("serve::sockets serve::sessions serve::users").suites("spot"),
+    row("common/json-scan", "json-scan", "").system_tests("feed_captures serve::sockets"),
+    row("common/methods", "methods", "").system_tests("description serve::injected::protocols").suites("api_descriptions"),
+    row("common/status", "status", "").system_tests("serve::readiness serve::metrics"),
+    row("common/fix", "fix", "protocol").system_tests("serve::fix_binance serve::fix_standard serve::load").suites("protocols"),
+    row("common/sbe", "sbe", "protocol fix").system_tests("serve::sbe_responses serve::fix_binance serve::load").suites("protocols"),
+    row("common/store", "store", "protocol platform").system_tests("faults format power retention crash"),
+    row("common/history-files", "history-files", "protocol store").system_tests("views serve::history_files"),
+    row("common/bus", "bus", "protocol platform store history-files").system_tests("inline_execution retention serve::processes::gateways serve::processes::co_located serve::processes::shared_files"),
+    row("common/story", "story", "protocol").system_tests("story explain"),
+    row("engine", "engine", "protocol").system_tests("determinism capture cascade futures_views mirror::rules mirror::policies"),
+    row("replication/sequencer", "sequencer", "protocol store").system_tests("inline_execution serve::cluster"),
+    row("replication/raft", "replication", "protocol store").system_tests("faults serve::cluster serve::cluster_faults serve::behind"),
+    row("replication/node", "node", "protocol platform cli-support status store history-files bus story engine sequencer replication").system_tests("background_snapshots copies faults hung_disk inline_execution retention serve::cluster serve::halted serve::standby"),
+    row("marketdata/generator", "generator", "protocol").system_tests("serve::generated_market serve::demo_history").suites("generated_prices"),
+    row("marketdata/views", "marketdata", "protocol history-files generator").system_tests("views futures_views order_stream serve::depth serve::history_files serve::listings").suites("spot"),
+    row("marketdata/mock-venue", "mock-venue", "protocol generator marketdata").system_tests("serve::generated_market serve::feeds").suites("feed"),
+    row("marketdata/feed", "feed", "protocol json-scan store bus marketdata").system_tests("feed_captures serve::feeds serve::feed_live").suites("feed"),
+    row("marketdata/mirror", "mirror", "protocol platform bus marketdata feed").system_tests("mirror serve::markets::recorded serve::markets::candles serve::markets::futures serve::markets::live").suites("backtest"),
+    row("marketdata/itch", "itch", "protocol platform cli-support tls status store bus marketdata").system_tests("itch_feed mirror::itch_sizes serve::itch_feed").suites("protocols"),
+    row("marketdata/recordings", "recordings", "protocol cli-support json-scan engine generator marketdata feed").system_tests("capture serve::markets::recorded serve::markets::candles serve::markets::past serve::markets::fetch").suites("backtest"),
+    row("gateway/accounts", "accounts", "protocol history-files").system_tests("views futures_views history serve::history_files serve::orders serve::users").suites("spot"),
+    row("gateway/fix-sessions", "fix-sessions", "protocol fix marketdata accounts").system_tests("serve::fix_standard").suites("protocols"),
+    row("gateway/core", "gateway-core", "protocol platform tls websocket json-scan methods status history-files marketdata accounts").system_tests("view_thread serve::latency serve::limits serve::neighbours serve::ordering serve::sockets serve::under_load serve::request_log").suites("spot"),
+    row("gateway/binance/streams", "binance-streams", "protocol websocket sbe marketdata gateway-core").system_tests("order_stream serve::depth serve::events serve::futures_streams serve::order_stream").suites("spot"),
+    row("gateway/binance/api", "binance-api", "protocol websocket json-scan methods sbe marketdata accounts gateway-core binance-streams").system_tests("serve::bot_quirks serve::limits serve::listen_keys serve::requests serve::sbe_responses serve::sessions serve::sockets").suites("spot"),
+    row("gateway/binance/spot", "binance-spot", "protocol websocket methods sbe marketdata accounts gateway-core binance-streams binance-api").system_tests("serve::bnb serve::bot_quirks serve::lists serve::orders serve::responses serve::sbe_responses serve::users").suites("spot"),
+    row("gateway/binance/futures", "binance-futures", "protocol methods marketdata accounts gateway-core binance-streams binance-api").system_tests("description serve::futures_api serve::futures_streams serve::futures_admin serve::injected::futures serve::markets::futures").suites("futures"),
+    row("gateway/faults", "gateway-faults", "protocol websocket methods fix sbe marketdata accounts gateway-core binance-api binance-spot binance-futures").system_tests("serve::injected").suites("certify"),
+    row("gateway/fix", "gateway-fix", "protocol tls methods fix sbe marketdata accounts fix-sessions gateway-core binance-api binance-spot gateway-faults").system_tests("serve::fix_binance serve::fix_standard serve::load serve::injected::protocols").suites("protocols"),
+    row("gateway/server", "gateway", "protocol methods status generator marketdata accounts gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-fix").system_tests("description serve::admin serve::checkpoints serve::controls serve::futures_admin serve::listings serve::metrics serve::price_moves serve::readiness serve::web_ui").suites("web_ui"),
+    row("gateway/fanout", "fanout", "protocol status bus marketdata binance-streams").system_tests("serve::fanout"),
+    row("clients/sdk", "sdk", "protocol platform tls").system_tests("serve::admin serve::sessions"),
+    row("clients/bots", "bots", "protocol tls sdk").system_tests("serve::demo"),
+    row("tools/load", "load", "protocol platform tls websocket fix sbe sdk").system_tests("serve::load"),
+    row("tools/top", "top", "protocol sdk").system_tests("serve::top"),
+    row("clients/colo", "colo", "protocol bus marketdata accounts").system_tests("serve::processes::co_located"),
+    row("reporting/html-page", "html-page", "protocol").system_tests("serve::backtest").suites("backtest"),
+    row("reporting/pnl", "pnl", "protocol").system_tests("profit serve::performance").suites("backtest_comparison"),
+    row("reporting/history", "history", "protocol cli-support store bus marketdata accounts pnl").system_tests("history report_page serve::history serve::report"),
+    row("reporting/inspect", "inspect", "protocol cli-support store bus story engine node marketdata").system_tests("copies determinism explain serve::report::futures serve::standby::promotion").suites("releases"),
+    row("tools/random-market", "random-market", "protocol story engine").system_tests("determinism"),
+    row("tools/workload", "workload", "protocol cli-support engine load").system_tests("ops"),
+    row("tools/simulation", "simulation", ANY_ABOVE).system_tests("determinism crash"),
+    row("clients/certify", "certify", "protocol platform cli-support methods fix sbe sdk html-page").system_tests("manual").suites("certify"),
+    row("clients/backtest", "backtest", "protocol platform cli-support marketdata feed mirror recordings gateway-core pnl html-page certify").system_tests("serve::backtest").suites("backtest"),
+    row("tools/drill", "drill", ANY_ABOVE).system_tests("serve::nodes").suites("guides"),
+    row("app/manual", "manual", "").system_tests("manual"),
+    row("app/config", "config", ANY_ABOVE).system_tests("manual serve::decisions serve::demo_account serve::modes"),
+    row("tools/doctor", "doctor", "platform tls gateway-core config").system_tests("manual").suites("guides"),
+    row("app", "outcry", ANY_ABOVE).system_tests("manual serve::decisions serve::demo serve::logging serve::manual serve::modes serve::operations serve::shutdown").suites("guides"),
+    row("tests/support", TEST_SUPPORT, "sdk"),
+    row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
+    row("tests/fuzz", "fuzz", ANY_ABOVE),
+    row("tests/bench", "bench", ANY_ABOVE),
+    row("tests/soak", "soak", "protocol platform fix sdk drill test-support"),
+    row("tests/xtask", "xtask", ""),
+];
+
+/// Folders outside of the crates that a crate embeds.
+pub(crate) const EMBEDDED: &[Row] = &[
+    row("docs", "manual", "").system_tests("manual serve::manual").suites("guides"),
+    row("gateway/web", "gateway", "").system_tests("serve::web_ui").suites("web_ui"),
+];
+
+const fn row(folder: &'static str, package: &'static str, may_use: &'static str) -> Row {
+    Row { folder, package, may_use, system_tests: "", suites: "" }
+}
+
+impl Row {
+    const fn system_tests(self, system_tests: &'static str) -> Row {
+        Row { system_tests, ..self }
+    }
+
+    const fn suites(self, suites: &'static str) -> Row {
+        Row { suites, ..self }
+    }
+
+    /// The row of the innermost folder that holds a file.
+    pub(crate) fn of_file(file: &str) -> Option<&'static Row> {
+        let around =
+            ROWS.iter().chain(EMBEDDED).filter(|row| Path::new(file).starts_with(row.folder));
+        around.max_by_key(|row| row.folder.len())
+    }
+
+    pub(crate) fn allows(&self, package: &str) -> bool {
+        let mut above = ROWS.iter().take_while(|row| row.folder != self.folder);
+        above.any(|row| row.package == package)
+            && (self.may_use == ANY_ABOVE || self.may_use.split(' ').any(|name| name == package))
+    }
+}
