@@ -142,6 +142,16 @@ pub fn disable_pacing(socket: impl AsFd) -> io::Result<()> {
     Ok(rustix::net::sockopt::set_tcp_congestion(socket, "reno")?)
 }
 
+/// Lets this thread preempt all ordinary threads. It needs root, `CAP_SYS_NICE` or a limit `rtprio`.
+pub fn use_real_time_priority() -> io::Result<()> {
+    // SAFETY: the type consists of integers, and the call only reads it.
+    check(unsafe {
+        let mut parameters: libc::sched_param = std::mem::zeroed();
+        parameters.sched_priority = 1;
+        libc::sched_setscheduler(0, libc::SCHED_FIFO, &parameters)
+    })
+}
+
 /// Makes this process the parent of each descendant whose parent ends.
 pub(crate) fn adopt_orphans() -> io::Result<()> {
     Ok(rustix::process::set_child_subreaper(Some(getpid()))?)

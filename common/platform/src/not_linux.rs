@@ -26,6 +26,10 @@ pub fn disable_pacing(_socket: impl AsFd) -> io::Result<()> {
     unsupported()
 }
 
+pub fn use_real_time_priority() -> io::Result<()> {
+    unsupported()
+}
+
 pub(crate) fn adopt_orphans() -> io::Result<()> {
     unsupported()
 }

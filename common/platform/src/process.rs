@@ -61,6 +61,11 @@ pub fn pin_thread(core: usize) -> io::Result<()> {
     }
 }
 
+/// The cores on which this thread may run.
+pub fn allowed_cores() -> Vec<usize> {
+    core_affinity::get_core_ids().unwrap_or_default().into_iter().map(|core| core.id).collect()
+}
+
 fn usage() -> libc::rusage {
     // SAFETY: the type consists of integers, and the call only writes to it.
     unsafe {

@@ -12,7 +12,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use load::{LoadOptions, LoadReport, Peaks, Percentiles, Progress, run as run_load};
+use load::{
+    LoadOptions, LoadReport, PausedTime, Pauses, Peaks, Percentiles, Progress, run as run_load,
+};
 use node::offline::Folder;
 use node::venue::VenueState;
 use protocol::text::grouped;
@@ -60,6 +62,7 @@ pub struct Arguments {
 struct Minute {
     responses: u64,
     latency: Percentiles,
+    pauses: Option<Pauses>,
 }
 
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
@@ -93,6 +96,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
         duration: MINUTE * minutes + Duration::from_millis(100),
         latency_interval: Some(MINUTE),
         cancel_at_end: false,
+        watches_pauses: true,
         ..LoadOptions::new(server.ws(), credentials.clone(), load_symbols)
     };
     let report = run_minutes(&server, load, print)?;
@@ -116,21 +120,25 @@ fn run_minutes(
     let (sender, minutes) = mpsc::channel();
     let on_progress = move |progress: &Progress| {
         if let Some(latency) = progress.interval_latency {
+            let pauses = progress.interval_pauses;
             // If nobody receives it, the benchmark has failed already.
-            let _ = sender.send(Minute { responses: progress.responses, latency });
+            let _ = sender.send(Minute { responses: progress.responses, latency, pauses });
         }
     };
     let start = server.cpu_by_thread()?;
     let client = thread::spawn(move || run_load(load, on_progress, &AtomicBool::new(false)));
+    let columns = ["p50", "p99", "max", "paused", "p50", "p99", "max", "heap", "disk"];
+    let columns = columns.map(|name| format!("{name:>9}")).concat();
     let threads = THREADS.map(|name| format!("{name:>9}")).concat();
     print(&format!(
-        "\n{:<19}{:^27}{:^18}{:^45}",
-        "", "latency, ms", "largest, MiB", "server CPU per order, us"
+        "\n{:<19}{:^27}{:^36}{:^18}{:^45}",
+        "",
+        "latency, ms",
+        "pauses, and latency outside, ms",
+        "largest, MiB",
+        "server CPU per order, us"
     ));
-    print(&format!(
-        "{:<8}{:>11}{:>9}{:>9}{:>9}{:>9}{:>9}{threads}{:>9}",
-        "minute", "orders/s", "p50", "p99", "max", "heap", "disk", "all"
-    ));
+    print(&format!("{:<8}{:>11}{columns}{threads}{:>9}", "minute", "orders/s", "all"));
     let mut before = (0, start.clone());
     let mut largest = Sizes::default();
     let mut largest_of_all = Sizes::default();
@@ -141,7 +149,8 @@ fn run_minutes(
         if sample % 10 == 0 {
             largest.disk = largest.disk.max(folder_bytes(&server.path("data")));
         }
-        let Minute { responses, latency } = match minutes.recv_timeout(HEAP_SAMPLE_INTERVAL) {
+        let Minute { responses, latency, pauses } = match minutes.recv_timeout(HEAP_SAMPLE_INTERVAL)
+        {
             Ok(minute) => minute,
             Err(RecvTimeoutError::Timeout) => continue,
             Err(RecvTimeoutError::Disconnected) => break,
@@ -149,7 +158,7 @@ fn run_minutes(
         number += 1;
         let cpu = server.cpu_by_thread()?;
         let orders = responses - before.0;
-        let figures = row(orders, MINUTE, &latency, largest, [&before.1, &cpu]);
+        let figures = row(orders, MINUTE, &latency, pauses, largest, [&before.1, &cpu]);
         print(&format!("{number:<8}{figures}"));
         largest_of_all.heap = largest_of_all.heap.max(largest.heap);
         largest_of_all.disk = largest_of_all.disk.max(largest.disk);
@@ -161,8 +170,9 @@ fn run_minutes(
     print(&format!(
         "{:<8}{}\n",
         "all",
-        row(report.responses, report.measured, &report.latency, largest_of_all, cpu)
+        row(report.responses, report.measured, &report.latency, report.pauses, largest_of_all, cpu)
     ));
+    print(&format!("pauses: {}", PausedTime(report.pauses)));
     Ok(report)
 }
 
@@ -177,6 +187,7 @@ fn row(
     orders: u64,
     time: Duration,
     latency: &Percentiles,
+    pauses: Option<Pauses>,
     largest: Sizes,
     [before, after]: [&BTreeMap<String, Duration>; 2],
 ) -> String {
@@ -187,12 +198,23 @@ fn row(
     };
     let all = after.keys().map(|name| used(name)).sum();
     let per_order = |time: Duration| format!("{:>9.2}", 1e6 * time.as_secs_f64() / orders as f64);
-    let milliseconds = [latency.p50_ns, latency.p99_ns, latency.max_ns]
-        .map(|ns| format!("{:>9.2}", ns as f64 / 1e6));
+    let milliseconds = |latency: &Percentiles| {
+        if latency.count == 0 {
+            return format!("{:>9}", "-").repeat(3);
+        }
+        let times = [latency.p50_ns, latency.p99_ns, latency.max_ns];
+        times.map(|ns| format!("{:>9.2}", ns as f64 / 1e6)).concat()
+    };
+    let pauses = match pauses {
+        Some(Pauses { time, latency_outside }) => {
+            format!("{:>9}{}", time.as_millis(), milliseconds(&latency_outside))
+        }
+        None => format!("{:>9}", "-").repeat(4),
+    };
     format!(
-        "{:>11}{}{:>9}{:>9}{}{}",
+        "{:>11}{}{pauses}{:>9}{:>9}{}{}",
         grouped((orders as f64 / time.as_secs_f64()) as u64),
-        milliseconds.concat(),
+        milliseconds(latency),
         grouped(largest.heap >> 20),
         grouped(largest.disk >> 20),
         THREADS.map(|name| per_order(used(name))).concat(),

@@ -11,7 +11,9 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
 use load::fix_client::FixAddress;
-use load::{Executed, FixOptions, LoadOptions, LoadReport, run as run_load};
+use load::{
+    Executed, FixOptions, LoadOptions, LoadReport, PausedTime, Percentiles, run as run_load,
+};
 use protocol::text::grouped;
 use sdk::Rest;
 
@@ -149,6 +151,7 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         spread: *spread,
         duration: Duration::from_secs(arguments.seconds),
         cancel_at_end: false,
+        watches_pauses: true,
         ..LoadOptions::new(server.ws(), credentials, symbols)
     };
     let (began, before) = (Instant::now(), server.cpu_by_thread()?);
@@ -164,16 +167,13 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
     drop(ticks);
     let (took, after) = (began.elapsed(), server.cpu_by_thread()?);
     check_all_accepted(&report)?;
-    let millis = |ns: u64| ns as f64 / 1e6;
     print("");
-    print(&format!(
-        "offered {}/s, answered {}/s; p50 {:.2} ms, p99 {:.2} ms, p99.9 {:.2} ms",
-        grouped(rate),
-        grouped(report.throughput),
-        millis(report.latency.p50_ns),
-        millis(report.latency.p99_ns),
-        millis(report.latency.p999_ns),
-    ));
+    print(&format!("offered {}/s, answered {}/s", grouped(rate), grouped(report.throughput)));
+    print(&format!("  all orders: {}", latency_text(&report.latency)));
+    print(&format!("  pauses: {}", PausedTime(report.pauses)));
+    if let Some(pauses) = report.pauses {
+        print(&format!("  outside them: {}", latency_text(&pauses.latency_outside)));
+    }
     print(&format!("  heap: at most {heap_mib} MiB"));
     if let Some(lag) = lags.join().ok().and_then(|it| it.into_iter().max()) {
         print(&format!("  view lag, sampled each second: at most {} commands", grouped(lag)));
@@ -192,6 +192,16 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         print(&format!("  {name:<18}{:>14.1}{:>14.2}", 100.0 * share, 1e6 * each));
     }
     Ok(report)
+}
+
+fn latency_text(latency: &Percentiles) -> String {
+    if latency.count == 0 {
+        return "no orders".to_owned();
+    }
+    let [p50, p99, p999] =
+        [latency.p50_ns, latency.p99_ns, latency.p999_ns].map(|ns| ns as f64 / 1e6);
+    let count = grouped(latency.count);
+    format!("{count} orders; p50 {p50:.2} ms, p99 {p99:.2} ms, p99.9 {p999:.2} ms")
 }
 
 fn fix_options(server: &Server, accounts: usize) -> Result<FixOptions> {

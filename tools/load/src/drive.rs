@@ -22,6 +22,7 @@ use super::fix_link::{self, FixLink, FixResponse};
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
 use super::latency::Latencies;
 use super::options::LoadOptions;
+use super::pauses::PauseWatch;
 use super::report::{Counts, LoadReport, Progress};
 use super::schedule::Schedule;
 use crate::fix_client::{self, FixConnection};
@@ -196,6 +197,10 @@ impl LoadDriver {
         stop: &AtomicBool,
     ) -> Result<LoadReport, LoadError> {
         self.start = Instant::now();
+        if self.options.watches_pauses {
+            let (measured_from, _) = self.receiver.window_ns;
+            self.receiver.counts.pause_watch = PauseWatch::start(self.start, measured_from);
+        }
         let sent = self.send_all(&mut progress, stop).and_then(|()| self.drain());
         if sent.is_ok() {
             self.log_out();
@@ -264,6 +269,9 @@ impl LoadDriver {
         let interval = self.receiver.counts.interval.as_mut();
         let ended = interval.filter(|_| self.options.latency_interval.is_some_and(ends_interval));
         let interval_latency = ended.map(|latencies| std::mem::take(latencies).percentiles());
+        let watch =
+            self.receiver.counts.pause_watch.as_mut().filter(|_| interval_latency.is_some());
+        let interval_pauses = watch.map(PauseWatch::take_interval);
         let report = &self.receiver.counts.report;
         Progress {
             elapsed: Duration::from_nanos(now),
@@ -272,6 +280,7 @@ impl LoadDriver {
             rejected: report.rejected_total(),
             in_flight: self.receiver.in_flight,
             interval_latency,
+            interval_pauses,
         }
     }
 
@@ -684,6 +693,9 @@ impl Receiver {
             self.count(response, flow);
         }
         self.responses = responses;
+        if let Some(watch) = &mut self.counts.pause_watch {
+            watch.update();
+        }
         Ok(())
     }
 
@@ -703,6 +715,9 @@ impl Receiver {
             counts.latency.record(response.received_ns.saturating_sub(entry.intended_ns));
             if let Some(interval) = &mut counts.interval {
                 interval.record(response.received_ns.saturating_sub(entry.intended_ns));
+            }
+            if let Some(watch) = &mut counts.pause_watch {
+                watch.record(entry.intended_ns..response.received_ns);
             }
             counts.service.record(response.received_ns.saturating_sub(entry.sent_ns));
             let executed = &mut counts.report.by_symbol[entry.symbol as usize];

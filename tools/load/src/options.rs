@@ -36,6 +36,8 @@ pub struct LoadOptions {
     pub peaks: Option<Peaks>,
     /// Whole seconds. At the end of each such interval, the progress has its latency.
     pub latency_interval: Option<Duration>,
+    /// Whether to detect [pauses of the machine](crate::Pauses).
+    pub watches_pauses: bool,
     /// Time that is measured, after `warm_up`, which is not.
     pub duration: Duration,
     pub warm_up: Duration,
@@ -81,6 +83,7 @@ impl LoadOptions {
             rate: 10_000,
             peaks: None,
             latency_interval: None,
+            watches_pauses: false,
             duration: Duration::from_secs(10),
             warm_up: Duration::from_secs(2),
             mix: Mix::default(),

@@ -5,6 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
+use crate::pauses::{PauseWatch, PausedTime, Pauses};
 use crate::usage::CpuTime;
 
 /// The maximum number of rejection texts that are kept.
@@ -25,6 +26,8 @@ pub struct Progress {
     pub in_flight: u64,
     /// The latency of the responses in the interval that has just ended, if one has.
     pub interval_latency: Option<Percentiles>,
+    /// The pauses in that interval, if they are known.
+    pub interval_pauses: Option<Pauses>,
 }
 
 /// What the server did with the requests for one symbol, according to its responses.
@@ -72,6 +75,8 @@ pub struct LoadReport {
     pub throughput: u64,
     /// From the time an order was due to its response.
     pub latency: Percentiles,
+    /// `None` if pauses were not watched for, or could not be.
+    pub pauses: Option<Pauses>,
     /// From the time an order was written to its response.
     pub service: Percentiles,
     /// Within `measured`.
@@ -95,7 +100,11 @@ impl fmt::Display for LoadReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{:<12}{}", "", PercentilesHeading)?;
         writeln!(f, "{:<12}{}", "latency", self.latency)?;
+        if let Some(pauses) = self.pauses {
+            writeln!(f, "{:<12}{}", "unpaused", pauses.latency_outside)?;
+        }
         writeln!(f, "{:<12}{}", "service", self.service)?;
+        writeln!(f, "pauses      {}", PausedTime(self.pauses))?;
         writeln!(f, "throughput  {}/s over {} ms", self.throughput, self.measured.as_millis())?;
         writeln!(
             f,
@@ -132,6 +141,7 @@ pub(super) struct Counts {
     pub(super) service: Latencies,
     /// Like `latency`, for the current interval. `None` without intervals.
     pub(super) interval: Option<Latencies>,
+    pub(super) pause_watch: Option<PauseWatch>,
     /// Responses within the measured time.
     pub(super) measured_responses: u64,
 }
@@ -144,6 +154,7 @@ impl Counts {
             latency: Latencies::new(),
             service: Latencies::new(),
             interval: None,
+            pause_watch: None,
             measured_responses: 0,
         }
     }
@@ -160,6 +171,7 @@ impl Counts {
 
     pub(super) fn finish(mut self) -> LoadReport {
         self.report.latency = self.latency.percentiles();
+        self.report.pauses = self.pause_watch.map(PauseWatch::finish);
         self.report.service = self.service.percentiles();
         let measured_ns = self.report.measured.as_nanos().max(1);
         self.report.throughput =
