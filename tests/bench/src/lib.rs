@@ -17,6 +17,7 @@ pub mod machine;
 pub mod measurements;
 pub mod measuring_bench;
 pub mod mirror_bench;
+pub mod order;
 mod path;
 pub mod peak;
 pub mod pipeline_bench;

@@ -8,8 +8,8 @@ use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
     Result, backtest_bench, cluster_bench, comparison, day, engine_bench, feed_bench,
-    futures_bench, measuring_bench, mirror_bench, peak, pipeline_bench, readers, report_bench,
-    restart_bench, wires,
+    futures_bench, measuring_bench, mirror_bench, order, peak, pipeline_bench, readers,
+    report_bench, restart_bench, wires,
 };
 use clap::{Parser, ValueEnum};
 use node::WaitStrategy;
@@ -67,6 +67,8 @@ enum Arguments {
         #[command(flatten)]
         comparison: comparison::Arguments,
     },
+    /// Instructions per order of the whole server, by stage and protocol
+    Order(order::Arguments),
     /// The specified peak on 100 symbols, or the highest rate below it that holds
     Peak(peak::Arguments),
     /// A trading day: the average rate with a peak every ten minutes, then a kill and a restart
@@ -140,6 +142,7 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Futures(arguments) => futures_bench::run(&arguments, print),
         Arguments::Cluster(arguments) => cluster_bench::run(&arguments, print),
         Arguments::Readers(arguments) => readers::run(&arguments, print),
+        Arguments::Order(arguments) => order::run(&arguments, print),
         Arguments::Peak(arguments) => peak::run(&arguments, print),
         Arguments::Day(arguments) => day::run(&arguments, print),
         Arguments::Feed(arguments) => feed_bench::run(&arguments, print),

@@ -27,10 +27,10 @@ const P99_MAX: Duration = Duration::from_millis(10);
 const NEXT_RATE_PERCENT: u64 = 85;
 const RATE_STEP: u64 = 1_000;
 /// Resting orders, cancels and orders that trade, in percent of a symbol's requests.
-const MIX_PERCENT: [f64; 3] = [50.0, 30.0, 20.0];
+pub(crate) const MIX_PERCENT: [f64; 3] = [50.0, 30.0, 20.0];
 /// How many percentage points each share of each symbol may differ. The generator places an order when an
 /// account has none to cancel. That moves about 2 points on 8 connections, and up to 5 on 64.
-const TOLERANCE_POINTS: f64 = 7.0;
+pub(crate) const TOLERANCE_POINTS: f64 = 7.0;
 
 #[derive(Debug, Args)]
 pub struct Arguments {
@@ -204,7 +204,7 @@ fn latency_text(latency: &Percentiles) -> String {
     format!("{count} orders; p50 {p50:.2} ms, p99 {p99:.2} ms, p99.9 {p999:.2} ms")
 }
 
-fn fix_options(server: &Server, accounts: usize) -> Result<FixOptions> {
+pub(crate) fn fix_options(server: &Server, accounts: usize) -> Result<FixOptions> {
     let address =
         FixAddress::parse(&server.fix_address()?, false).ok_or("the FIX port has no address")?;
     let keys = (1..=accounts).map(|account| server.ed25519_key(account)).collect::<Result<_>>()?;

@@ -1,7 +1,10 @@
 //! The main loop of the load generator: it sends the orders that are due, reads and counts responses, and
 //! sleeps.
 
+mod batches;
 mod sbe_responses;
+
+pub use batches::Batches;
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
