@@ -16,23 +16,47 @@ use crate::Readers;
 
 /// The size of a batch, which should fit the fastest CPU cache.
 const BATCH_EVENTS: usize = 128;
+const BEGINS_IN_A_COMMAND: &str = "the event log begins in a command";
 /// Fills the places of a batch before their first use.
 const UNUSED_EVENT: Event =
     Event::KeyRemoved(KeyRemoved { account: AccountId::NONE, key: ApiKey::EMPTY });
 
-/// Decodes an event in its final place. A copy would move the bytes of the largest event, and stall on the decoder's
-/// stores.
+/// Decodes the next event in its final place, and returns `false` if there is none. A copy would move the bytes of the
+/// largest event, and stall on the decoder's stores.
 #[inline]
-fn decode_over(event: &mut Event, view: &RecordView<'_>) -> Result<(), RecordError> {
+fn decode_next(event: &mut Event, records: &mut Records<'_>) -> Result<bool, RecordError> {
     macro_rules! frequent {
         ($($name:ident)*) => {
-            match view.kind {
-                $($name::KIND => *event = Event::$name(view.decode()?),)*
-                _ => *event = Event::decode(view)?,
+            match records.next_kind() {
+                $(Some($name::KIND) if let Some(record) = records.next_as() => {
+                    // Dropping the old event first would keep the new one on the stack meanwhile.
+                    drop(std::mem::replace(event, Event::$name(record)));
+                    return Ok(true);
+                })*
+                _ => {}
             }
         };
     }
     frequent!(CommandBegan CommandAnswered BalanceChanged BookChanged OrderAccepted OrderFilled OrderClosed Trade);
+    let Some(view) = records.next() else { return Ok(false) };
+    *event = Event::decode(&view?)?;
+    Ok(true)
+}
+
+/// Passes a batch to the callback, with the command of its first event. `command` is the newest one so far.
+fn deliver(
+    batch: &[Event],
+    command: &mut Option<CommandBegan>,
+    on_batch: &mut dyn FnMut(&[Event], &CommandBegan),
+) -> Result<()> {
+    let began = |event: &Event| match event {
+        Event::CommandBegan(began) => Some(*began),
+        _ => None,
+    };
+    if let Some(first) = batch.first() {
+        on_batch(batch, &began(first).or(*command).context(BEGINS_IN_A_COMMAND)?);
+        *command = batch.iter().rev().find_map(began).or(*command);
+    }
     Ok(())
 }
 
@@ -206,20 +230,18 @@ impl EventReader {
     ) -> Result<bool> {
         let mut batch = std::mem::take(&mut self.batch);
         batch.resize(BATCH_EVENTS, UNUSED_EVENT);
-        let mut first = None;
-        let mut unseen = 0;
-        let has_events = self.poll_into(published, events_max, &mut batch, |events, seen| {
-            let command = first.get_or_insert(*seen.command);
-            unseen = events.len() % BATCH_EVENTS;
-            if unseen == 0 {
-                on_batch(events, command);
-                first = None;
+        let mut filled = 0;
+        let has_events = self.poll_frames(published, events_max, |mut records, _, command| {
+            while decode_next(&mut batch[filled], &mut records)? {
+                filled += 1;
+                if filled == BATCH_EVENTS {
+                    deliver(&batch, command, on_batch)?;
+                    filled = 0;
+                }
             }
             Ok(())
         })?;
-        if let Some(command) = first {
-            on_batch(&batch[..unseen], &command);
-        }
+        deliver(&batch[..filled], &mut self.command, on_batch)?;
         self.batch = batch;
         Ok(has_events)
     }
@@ -231,52 +253,48 @@ impl EventReader {
         events_max: usize,
         mut on_event: impl FnMut(LoggedEvent<'_>) -> Result<()>,
     ) -> Result<bool> {
-        self.poll_into(published, events_max, &mut [UNUSED_EVENT], |_, seen| on_event(seen))
+        self.poll_frames(published, events_max, |records, hashed, command| {
+            for view in records {
+                let view = view?;
+                // Borrowed in place: a copy would stall on the decoder's stores.
+                let decoded = Event::decode(&view);
+                let event = decoded.as_ref().map_err(|error| *error)?;
+                if let Event::CommandBegan(began) = event {
+                    *command = Some(*began);
+                }
+                let command = command.as_ref().context(BEGINS_IN_A_COMMAND)?;
+                let end = view.offset + view.bytes.len();
+                on_event(LoggedEvent { event, command, record: view.bytes, hashed, end })?;
+            }
+            Ok(())
+        })
     }
 
-    /// Decodes each event into the next place of `batch`, and begins again at its start when it is full. The callback
-    /// gets the batch up to and including that event.
+    /// Passes the new records of each frame to the callback, which keeps the newest command up to date.
     #[inline]
-    fn poll_into(
+    fn poll_frames(
         &mut self,
         published: u64,
         events_max: usize,
-        batch: &mut [Event],
-        mut on_event: impl FnMut(&[Event], LoggedEvent<'_>) -> Result<()>,
+        mut on_records: impl FnMut(Records<'_>, &LazyHash<'_>, &mut Option<CommandBegan>) -> Result<()>,
     ) -> Result<bool> {
         let (mut seen, mut is_drained) = (0, false);
-        let mut place = 0;
         while seen < events_max {
             let Some(frame) = self.reader.next(published).context("event log")? else {
                 is_drained = true;
                 break;
             };
+            seen += frame.header.count as usize;
             let hashed = LazyHash { records: frame.payload, hash: Cell::new((self.hash, 0)) };
-            for view in Records::new(frame.payload) {
-                let view = view?;
-                seen += 1;
-                if let Some(before) = self.seen_before {
-                    if !begins_after(&view, before.sequence)? {
-                        continue;
-                    }
-                    let is_same = hashed.up_to(view.offset).0 == before.hash;
-                    anyhow::ensure!(is_same, HistoryMismatch { sequence: before.sequence });
-                    self.seen_before = None;
-                }
-                decode_over(&mut batch[place], &view)?;
-                let event = &batch[place];
-                if let Event::CommandBegan(began) = event {
-                    self.command = Some(*began);
-                }
-                let command = self.command.as_ref().context("the event log begins in a command")?;
-                let end = view.offset + view.bytes.len();
-                let logged =
-                    LoggedEvent { event, command, record: view.bytes, hashed: &hashed, end };
-                on_event(&batch[..=place], logged)?;
-                place = if place + 1 == batch.len() { 0 } else { place + 1 };
+            let mut records = Records::new(frame.payload);
+            if let Some(before) = self.seen_before
+                && skip_seen(&mut records, before, &hashed)?
+            {
+                self.seen_before = None;
             }
+            on_records(records, &hashed, &mut self.command)?;
             self.hash = match frame.header.flags.is_hashed() {
-                // The store verified this hash before any event was delivered.
+                // The store has verified this hash, or this process has computed it.
                 true => RollingHash(frame.header.hash),
                 false => hashed.up_to(frame.payload.len()),
             };
@@ -297,6 +315,19 @@ impl EventReader {
         }
         Ok(seen)
     }
+}
+
+/// Skips the records up to a cursor, and checks their hash. Returns whether a later record follows in this frame.
+fn skip_seen(records: &mut Records<'_>, seen: Cursor, hashed: &LazyHash<'_>) -> Result<bool> {
+    while let Some(view) = records.clone().next().transpose()? {
+        if begins_after(&view, seen.sequence)? {
+            let is_same = hashed.up_to(view.offset).0 == seen.hash;
+            anyhow::ensure!(is_same, HistoryMismatch { sequence: seen.sequence });
+            return Ok(true);
+        }
+        records.next();
+    }
+    Ok(false)
 }
 
 /// Whether this record begins a command after `sequence`.

@@ -320,6 +320,27 @@ impl<'a> Records<'a> {
     pub fn new(payload: &'a [u8]) -> Records<'a> {
         Records { bytes: payload, offset: 0 }
     }
+
+    /// The kind of the next record, unchecked.
+    #[inline(always)]
+    pub fn next_kind(&self) -> Option<u16> {
+        u16::get(self.bytes.get(self.offset..)?)
+    }
+
+    /// Takes the next record if it is a valid `R`. Its length is a constant here, which makes this several times
+    /// quicker than `next` and [`RecordView::decode`]. After `None`, those two give the reason.
+    #[inline(always)]
+    pub fn next_as<R: Record>(&mut self) -> Option<R> {
+        let whole = self.bytes.get(self.offset..)?.get(..encoded_length::<R>())?;
+        let (header, rest) = whole.split_first_chunk()?;
+        let (archive, padding) = rest.split_at(R::LENGTH);
+        if *header != header_of::<R>() || *padding != [0; RECORD_ALIGNMENT][..padding.len()] {
+            return None;
+        }
+        let record = R::get(archive)?;
+        self.offset += whole.len();
+        Some(record)
+    }
 }
 
 impl<'a> Iterator for Records<'a> {
@@ -355,7 +376,7 @@ macro_rules! record_sum {
 
         impl $sum {
             /// The record's values as the variant of its kind.
-            #[inline]
+            // Not inlined: all crates would then share the decoders of the first one, however little it is optimized.
             pub fn decode(view: &crate::record::RecordView<'_>) -> Result<$sum, crate::record::RecordError> {
                 match view.kind {
                     $(<$name as crate::record::Record>::KIND => view.decode_into::<$name, $sum>(),)*
@@ -651,6 +672,24 @@ pub(crate) mod tests {
         let decoded = RecordView::read(&unknown, 0).and_then(|view| Event::decode(&view));
         let expected = RecordError::UnknownKind { offset: 0, kind: NewOrder::KIND, version: 9 };
         assert_eq!(decoded, Err(expected));
+    }
+
+    #[test]
+    fn a_record_of_a_known_kind_is_taken_exactly_if_the_general_reader_decodes_it() {
+        let good = encoded();
+        let changed = (0..good.len()).flat_map(|at| [0, 1, 2, 37, 0xa5].map(|value| (at, value)));
+        let changed = changed.map(|(at, value)| {
+            let mut bytes = good.clone();
+            bytes[at] = value;
+            bytes
+        });
+        for bytes in changed.chain((0..good.len()).map(|length| good[..length].to_vec())) {
+            let view = RecordView::read(&bytes, 0);
+            let expected = view.and_then(|view| view.decode::<NewOrder>()).ok();
+            let mut records = Records::new(&bytes);
+            assert_eq!(records.next_as::<NewOrder>(), expected, "{bytes:?}");
+            assert_eq!(records.offset, if expected.is_some() { good.len() } else { 0 });
+        }
     }
 
     #[test]

@@ -220,9 +220,8 @@ impl<const N: usize> crate::plain::Plain for Text<N> {
     fn get(archive: &[u8]) -> Option<Text<N>> {
         let (bytes, length) = archive.split_first_chunk::<N>()?;
         let length = *length.first()?;
-        let text = bytes.get(..usize::from(length))?;
-        let is_text = is_canonical(bytes, usize::from(length))
-            && (bytes.iter().fold(0, |all, byte| all | byte).is_ascii() || is_utf8(text));
+        let is_ascii = is_padded::<N, 0x80>(bytes, usize::from(length));
+        let is_text = is_ascii || is_utf8(bytes, usize::from(length));
         is_text.then_some(Text { bytes: *bytes, length })
     }
 }
@@ -255,16 +254,24 @@ impl fmt::Display for NotCanonical {
 
 impl core::error::Error for NotCanonical {}
 
+/// Whether the content is UTF-8, and only zeros follow it.
 #[cold]
-fn is_utf8(bytes: &[u8]) -> bool {
-    core::str::from_utf8(bytes).is_ok()
+fn is_utf8<const N: usize>(bytes: &[u8; N], length: usize) -> bool {
+    is_canonical(bytes, length) && core::str::from_utf8(&bytes[..length]).is_ok()
 }
 
-/// Whether only zeros follow the content. Reads all bytes regardless of the length, to avoid a branch.
+/// Whether only zeros follow the content.
 #[inline(always)]
 fn is_canonical<const N: usize>(bytes: &[u8; N], length: usize) -> bool {
-    // N zero bytes, then N bytes of ones. A window at the right offset masks out the content.
-    let masks = const { &[[0; N], [u8::MAX; N]] }.as_flattened();
+    is_padded::<N, 0>(bytes, length)
+}
+
+/// Whether only zeros follow the content, and no byte of the content has one of the `FORBIDDEN` bits. Reads all bytes
+/// regardless of the length, to avoid a branch.
+#[inline(always)]
+fn is_padded<const N: usize, const FORBIDDEN: u8>(bytes: &[u8; N], length: usize) -> bool {
+    // N masks for the content, then N for the padding. A window at the right offset fits the bytes.
+    let masks = const { &[[FORBIDDEN; N], [u8::MAX; N]] }.as_flattened();
     let Some(mask) = N.checked_sub(length).and_then(|at| masks[at..].first_chunk::<N>()) else {
         return false;
     };

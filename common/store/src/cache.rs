@@ -57,7 +57,8 @@ impl FrameCache {
     }
 
     pub fn reader(&self) -> CacheReader {
-        CacheReader::new(Ring::new(self.0.memory.share(), self.0.capacity))
+        let ring = Ring::new(self.0.memory.share(), self.0.capacity);
+        CacheReader { is_beside_writer: true, ..CacheReader::new(ring) }
     }
 }
 
@@ -66,11 +67,13 @@ impl FrameCache {
 pub struct CacheReader {
     ring: Ring<Map>,
     prefers_files: bool,
+    /// The writer is in this process, and has just computed the checksums of these frames.
+    pub(crate) is_beside_writer: bool,
 }
 
 impl CacheReader {
     pub(crate) fn new(ring: Ring<Map>) -> CacheReader {
-        CacheReader { ring, prefers_files: false }
+        CacheReader { ring, prefers_files: false, is_beside_writer: false }
     }
 
     /// For tools that check a folder: reads from the cache only the frames that the files do not have yet.

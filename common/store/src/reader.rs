@@ -102,7 +102,8 @@ impl Reader {
         Reader::open_cached(None, storage, directory, kind, from, limit, verify)
     }
 
-    /// Like `open`, with the log's frame cache. The cache is required to follow a write-behind log.
+    /// Like `open`, with the log's frame cache. The cache is required to follow a write-behind log. In the
+    /// writer's process, the frames that come from it are not verified.
     pub fn open_cached(
         cache: Option<CacheReader>,
         storage: Arc<dyn Storage>,
@@ -196,7 +197,9 @@ impl Reader {
             Some(copied) => &self.buffer[..allowed.min(copied.length)],
             None => segment.map.bytes(segment.offset, allowed.min(there)).unwrap_or_default(),
         };
-        let what = match parse(bytes, segment.verify.then_some(tail.seed())) {
+        let is_trusted = self.copied.is_some()
+            && self.cache.as_ref().is_some_and(|cache| cache.is_beside_writer);
+        let what = match parse(bytes, (segment.verify && !is_trusted).then_some(tail.seed())) {
             ParseOutcome::Frame(header, _) => match tail.rejects(&header) {
                 None => return Ok(header),
                 Some(what) => what,
