@@ -10,25 +10,28 @@ impl<'a> JsonScanner<'a, str> {
         JsonScanner { source: text, at: 0 }
     }
 
-    /// Like [`JsonScanner::object`], for names without escapes.
+    /// Reads a field's name without escapes, and its colon.
     #[inline(always)]
-    pub fn plain_object(
-        &mut self,
-        field: impl FnMut(&'a str, &mut Self) -> Result<()>,
-    ) -> Result<()> {
-        self.fields(Self::plain_text, field)
+    pub fn plain_name(&mut self) -> Result<&'a str> {
+        let name = self.plain_text()?;
+        self.expect(b':', "no colon").map(|()| name)
     }
 
     /// Reads a string without escapes.
     #[inline(always)]
     pub fn plain_text(&mut self) -> Result<&'a str> {
         self.expect(b'"', "no text")?;
-        let begin = self.at;
-        let rest = self.rest();
-        match first_special(rest) {
-            Some(length) if rest[length] == b'"' => {
+        self.rest_of_text()
+    }
+
+    /// Reads a string after its first quotation mark.
+    #[inline(always)]
+    fn rest_of_text(&mut self) -> Result<&'a str> {
+        let rest = self.source.get(self.at..).unwrap_or_default();
+        match first_special(rest.as_bytes()) {
+            Some(length) if rest.as_bytes().get(length) == Some(&b'"') => {
                 self.at += length + 1;
-                self.slice(begin, begin + length)
+                Ok(&rest[..length])
             }
             _ => Err(self.error("no plain text")),
         }
@@ -37,10 +40,11 @@ impl<'a> JsonScanner<'a, str> {
     /// Reads a string, a boolean or a number. A string is returned without its quotation marks.
     #[inline(always)]
     pub fn plain_value(&mut self) -> Result<&'a str> {
-        let first = self.peek();
+        if self.take(b'"') {
+            return self.rest_of_text();
+        }
         let begin = self.at;
-        match first {
-            Some(b'"') => return self.plain_text(),
+        match self.rest().first() {
             Some(b't' | b'f') => drop(self.boolean()?),
             _ => self.skip_decimal()?,
         }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::special::plain_ascii_length;
+use crate::special::{are_digits, plain_ascii_length};
 
 /// The maximum nesting depth of skipped values.
 const NESTING_MAX: u32 = 64;
@@ -55,8 +55,10 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
         self.at += count;
     }
 
-    #[cold]
+    // Inlined, so that the scanner can stay in registers.
+    #[inline(always)]
     pub fn error(&self, what: &'static str) -> ParseError {
+        std::hint::cold_path();
         ParseError { what, at: self.at }
     }
 
@@ -75,9 +77,21 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
     #[inline(always)]
     pub fn take(&mut self, byte: u8) -> bool {
         // Most messages have no whitespace, so the first comparison decides.
-        let found = self.bytes().get(self.at) == Some(&byte) || self.peek() == Some(byte);
-        self.at += usize::from(found);
-        found
+        if self.bytes().get(self.at) == Some(&byte) || self.peek() == Some(byte) {
+            self.at += 1;
+            return true;
+        }
+        false
+    }
+
+    /// Consumes this text if it comes next, without any whitespace before it.
+    #[inline(always)]
+    pub fn take_text(&mut self, text: &str) -> bool {
+        let is_next = self.rest().starts_with(text.as_bytes());
+        if is_next {
+            self.at += text.len();
+        }
+        is_next
     }
 
     /// Consumes this byte, or else fails with `what`.
@@ -87,6 +101,7 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
     }
 
     /// Checks that only whitespace is left.
+    #[inline]
     pub fn end(&mut self) -> Result<()> {
         match self.peek() {
             None => Ok(()),
@@ -97,27 +112,30 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
     /// Calls `field` for each key of an object, with the scanner before the value. `field` must consume the
     /// entire value.
     pub fn object(&mut self, mut field: impl FnMut(&[u8], &mut Self) -> Result<()>) -> Result<()> {
-        self.fields(Self::text, |name, scanner| field(&name, scanner))
+        let mut has_field = self.begin_object()?;
+        while has_field {
+            let name = self.text()?;
+            self.expect(b':', "no colon")?;
+            field(&name, self)?;
+            has_field = self.end_field()?;
+        }
+        Ok(())
     }
 
+    /// Consumes the start of an object, and returns whether a field follows.
     #[inline(always)]
-    pub(crate) fn fields<N>(
-        &mut self,
-        read_name: impl Fn(&mut Self) -> Result<N>,
-        mut field: impl FnMut(N, &mut Self) -> Result<()>,
-    ) -> Result<()> {
+    pub fn begin_object(&mut self) -> Result<bool> {
         self.expect(b'{', "no object")?;
-        if self.take(b'}') {
-            return Ok(());
+        Ok(!self.take(b'}'))
+    }
+
+    /// Consumes what follows a field's value, and returns whether the object has another field.
+    #[inline(always)]
+    pub fn end_field(&mut self) -> Result<bool> {
+        if self.take(b',') {
+            return Ok(true);
         }
-        loop {
-            let name = read_name(self)?;
-            self.expect(b':', "no colon")?;
-            field(name, self)?;
-            if !self.take(b',') {
-                return self.expect(b'}', "an unterminated object");
-            }
-        }
+        self.expect(b'}', "an unterminated object").map(|()| false)
     }
 
     /// Calls `element` for each element of an array. It must consume the entire value.
@@ -286,12 +304,14 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
         }
     }
 
+    #[inline(always)]
     pub fn boolean(&mut self) -> Result<bool> {
         let value = self.peek() == Some(b't');
         self.word(if value { b"true" } else { b"false" })?;
         Ok(value)
     }
 
+    #[inline(always)]
     fn word(&mut self, word: &[u8]) -> Result<()> {
         if !self.rest().starts_with(word) {
             return Err(self.error("no value"));
@@ -337,7 +357,7 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
     }
 
     /// Skips a number up to its exponent.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn skip_decimal(&mut self) -> Result<()> {
         self.at += usize::from(self.bytes().get(self.at) == Some(&b'-'));
         let begin = self.at;
@@ -362,13 +382,17 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
         Ok(())
     }
 
+    #[inline(always)]
     fn some_digits(&mut self) -> Result<()> {
         if self.skip_digits() == 0 { Err(self.error("no number")) } else { Ok(()) }
     }
 
-    #[inline]
+    #[inline(always)]
     fn skip_digits(&mut self) -> usize {
         let begin = self.at;
+        if self.rest().first_chunk().is_some_and(are_digits) {
+            self.at += 8;
+        }
         while let Some(b'0'..=b'9') = self.bytes().get(self.at) {
             self.at += 1;
         }

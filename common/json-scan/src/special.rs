@@ -7,15 +7,19 @@ const HIGH_BITS: u64 = ONES * 0x80;
 /// because a borrow affects the bytes after a marked one.
 #[inline(always)]
 const fn mark_special(word: u64) -> u64 {
-    let control = word.wrapping_sub(ONES * 0x20) & !word;
-    let quote = mark_zero(word ^ (ONES * b'"' as u64));
-    let backslash = mark_zero(word ^ (ONES * b'\\' as u64));
-    (control | quote | backslash) & HIGH_BITS
+    // Flipping this bit turns a quotation mark into 0x20, and leaves the control characters below that.
+    let quote_or_control = (word ^ (ONES * 0x02)).wrapping_sub(ONES * 0x21);
+    let backslash = (word ^ (ONES * b'\\' as u64)).wrapping_sub(ONES);
+    (quote_or_control | backslash) & !word & HIGH_BITS
 }
 
+/// Whether all eight bytes are decimal digits.
 #[inline(always)]
-const fn mark_zero(word: u64) -> u64 {
-    word.wrapping_sub(ONES) & !word
+pub(crate) const fn are_digits(bytes: &[u8; 8]) -> bool {
+    let word = u64::from_le_bytes(*bytes);
+    (word.wrapping_sub(ONES * b'0' as u64) | word.wrapping_add(ONES * (0x7f - b'9' as u64)))
+        & HIGH_BITS
+        == 0
 }
 
 /// Counts the bytes, from the lowest, that are ASCII and not special.
@@ -28,13 +32,39 @@ pub(crate) fn plain_ascii_length(word: u64) -> usize {
 /// Returns the position of the first byte that ends a string or needs an escape.
 #[inline(always)]
 pub fn first_special(bytes: &[u8]) -> Option<usize> {
-    let (words, rest) = bytes.as_chunks::<8>();
-    for (at, word) in words.iter().enumerate() {
+    let mut rest = bytes;
+    while let Some((word, later)) = rest.split_first_chunk() {
         let marks = mark_special(u64::from_le_bytes(*word));
         if marks != 0 {
-            return Some(8 * at + marks.trailing_zeros() as usize / 8);
+            return Some(bytes.len() - rest.len() + marks.trailing_zeros() as usize / 8);
+        }
+        rest = later;
+    }
+    let at = rest.iter().position(|byte| is_special(*byte))?;
+    Some(bytes.len() - rest.len() + at)
+}
+
+/// Whether a byte ends a string or needs an escape.
+#[inline(always)]
+const fn is_special(byte: u8) -> bool {
+    (byte < b' ') | (byte == b'"') | (byte == b'\\')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn eight_bytes_at_a_time_give_the_same_result_as_one_at_a_time() {
+        for (first, second) in
+            (0..=255).flat_map(|first| (0..=255).map(move |second| (first, second)))
+        {
+            for at in [0, 3, 6] {
+                let mut bytes = [b'7'; 8];
+                bytes[at..at + 2].copy_from_slice(&[first, second]);
+                assert_eq!(first_special(&bytes), bytes.into_iter().position(is_special));
+                assert_eq!(are_digits(&bytes), bytes.iter().all(u8::is_ascii_digit));
+            }
         }
     }
-    let at = rest.iter().position(|byte| matches!(byte, ..b' ' | b'"' | b'\\'))?;
-    Some(8 * words.len() + at)
 }

@@ -63,11 +63,15 @@ fn plain_values_are_read_as_they_were_written_and_other_forms_are_errors() {
         let text = format!("{{ \"é\" : {value} }}");
         let mut scan = JsonScanner::of_text(&text);
         let mut fields = Vec::new();
-        let result = scan.plain_object(|name, scan| {
-            fields.push(format!("{name}={}", scan.plain_value()?));
-            Ok(())
-        });
-        result.and_then(|()| scan.end()).ok().map(|()| fields.join("&"))
+        let mut read_object = || {
+            let mut has_field = scan.begin_object()?;
+            while has_field {
+                fields.push(format!("{}={}", scan.plain_name()?, scan.plain_value()?));
+                has_field = scan.end_field()?;
+            }
+            scan.end()
+        };
+        read_object().ok().map(|()| fields.join("&"))
     };
     for (value, expected) in [
         ("\"a long text with €\"", "é=a long text with €"),

@@ -56,7 +56,7 @@ impl Header {
 }
 
 /// Appends the header of a server's frame.
-#[inline]
+#[inline(always)]
 pub fn push_header(out: &mut Vec<u8>, code: u8, length: usize) {
     match (u8::try_from(length), u16::try_from(length)) {
         (Ok(short @ 0..LENGTH_16), _) => out.extend_from_slice(&[FINAL | code, short]),

@@ -23,29 +23,41 @@ fn is_spot_character(byte: u8) -> bool {
 const ID_LENGTH: usize = 22;
 const ID_CHARACTERS: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/// The number of values of four characters.
+/// The numbers of values of two characters, and of four.
+const PAIR: u32 = 62 * 62;
 const GROUP: u64 = 62u64.pow(4);
+
+/// The two characters of each number below [`PAIR`], the lower digit first.
+static PAIRS: [[u8; 2]; PAIR as usize] = {
+    let mut pairs = [[0; 2]; PAIR as usize];
+    let mut number = 0;
+    while number < pairs.len() {
+        pairs[number] = [ID_CHARACTERS[number % 62], ID_CHARACTERS[number / 62]];
+        number += 1;
+    }
+    pairs
+};
 
 /// Returns an id of 22 letters and digits, derived from two numbers.
 pub fn id_from(first: u64, second: u64) -> ClientOrderId {
-    let mut text = [0u8; ID_LENGTH];
-    let generate =
-        |seed: u64, half| mix(seed.wrapping_add(mix(first ^ second.rotate_left(32) ^ half)));
-    for (half, digits) in [generate(first, 0), generate(second, 1)]
-        .into_iter()
-        .zip(text.chunks_exact_mut(ID_LENGTH / 2))
-    {
-        // Each division depends on the one before it, so groups of four digits are split off first.
-        let groups = [half % GROUP, half / GROUP % GROUP, half / (GROUP * GROUP)];
-        for (group, digits) in groups.into_iter().zip(digits.chunks_mut(4)) {
-            let mut rest = group as u32;
-            for digit in digits {
-                *digit = ID_CHARACTERS[(rest % 62) as usize];
-                rest /= 62;
-            }
-        }
-    }
+    let half = |seed: u64, number: u64| {
+        characters_of(mix(seed.wrapping_add(mix(first ^ second.rotate_left(32) ^ number))))
+    };
+    let mut text = [0; ID_LENGTH];
+    text[..ID_LENGTH / 2].copy_from_slice(&half(first, 0).as_flattened()[..ID_LENGTH / 2]);
+    text[ID_LENGTH / 2..].copy_from_slice(&half(second, 1).as_flattened()[..ID_LENGTH / 2]);
     ClientOrderId::from_ascii(&text).unwrap_or(ClientOrderId::EMPTY)
+}
+
+/// Returns a number in base 62, the lowest digit first.
+#[inline(always)]
+fn characters_of(number: u64) -> [[u8; 2]; 6] {
+    // Each division depends on the one before it, so groups of four digits are split off first.
+    let low = (number % GROUP) as u32;
+    let middle = (number / GROUP % GROUP) as u32;
+    let high = (number / (GROUP * GROUP)) as u32;
+    let pairs = [low % PAIR, low / PAIR, middle % PAIR, middle / PAIR, high % PAIR, high / PAIR];
+    pairs.map(|pair| PAIRS[pair as usize])
 }
 
 /// The finaliser of SplitMix64.

@@ -355,9 +355,18 @@ impl Accounts {
     }
 
     /// Applies one event.
+    #[inline]
     pub fn apply(&mut self, event: &Event, stamp: Stamp) {
         match event {
             Event::BalanceChanged(event) => self.balance_changed(event, stamp),
+            Event::CommandBegan(event) => self.sequence = event.sequence,
+            Event::CommandAnswered(_) | Event::BookChanged(_) | Event::Trade(_) => {}
+            _ => self.apply_other(event, stamp),
+        }
+    }
+
+    fn apply_other(&mut self, event: &Event, stamp: Stamp) {
+        match event {
             Event::OrderAccepted(event) => {
                 self.restore(Order::of(event.order, &event.request, stamp));
             }
@@ -430,8 +439,6 @@ impl Accounts {
                 };
             }
             Event::VenueLimitsSet(event) => self.limits = event.limits,
-            Event::CommandBegan(event) => self.sequence = event.sequence,
-            Event::CommandAnswered(_) | Event::BookChanged(_) | Event::Trade(_) => {}
             _ => _ = self.apply_futures(event, stamp),
         }
     }
@@ -499,10 +506,13 @@ impl Accounts {
         }
         account.updated = stamp;
         let balance = Balance { free: event.free, locked: event.locked };
-        match self.history {
-            History::None => self.balances.insert((event.account, event.asset), balance),
-            _ => account.balances.insert(event.asset, balance),
-        };
+        if self.history == History::None {
+            *self.balances.entry((event.account, event.asset)).or_default() = balance;
+        } else if let Some(known) = account.balances.get_mut(&event.asset) {
+            *known = balance;
+        } else {
+            account.balances.insert(event.asset, balance);
+        }
     }
 
     fn activity(&mut self, account: AccountId, instrument: InstrumentId) -> Option<&mut Activity> {
@@ -584,7 +594,14 @@ impl Accounts {
     }
 
     /// Called when a command ends. Moves its closed orders to the history, and evicts the lists above the limit.
+    #[inline]
     pub fn settle(&mut self) {
+        if !self.just_closed.is_empty() || !self.overfull_lists.is_empty() {
+            self.evict();
+        }
+    }
+
+    fn evict(&mut self) {
         let retention = self.retention.closed_orders_max;
         for account in self.overfull_lists.drain(..) {
             if let Some(account) = self.accounts.get_mut(&account) {

@@ -139,6 +139,13 @@ fn scattered_cancels_leave_the_same_orders_and_names_before_and_after_a_load() {
     }
 }
 
+/// The id of a cancel is derived again at each replay, so it must never change.
+#[test]
+fn generated_ids_are_those_of_the_earlier_releases() {
+    assert_eq!(ids::id_from(1, 2).as_str(), "bLbCFKNlbj86ipJ6gXbUh2");
+    assert_eq!(ids::id_from(u64::MAX, 77).as_str(), "tTVsCWBikJGeRgFLDv0KsI");
+}
+
 #[test]
 fn a_name_means_its_latest_order_while_names_come_change_and_go() {
     for (kept, names) in [(0, 5), (3, 20), (50, 200)] {

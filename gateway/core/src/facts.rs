@@ -28,7 +28,7 @@ pub struct BalanceFacts {
 }
 
 impl BalanceFacts {
-    #[inline]
+    #[inline(always)]
     pub fn of(
         accounts: &Accounts,
         account: &Account,

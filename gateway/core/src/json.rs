@@ -8,8 +8,6 @@ mod quoted;
 
 pub use quoted::QuotedEnum;
 
-use std::ops::Range;
-
 use json_scan::first_special;
 use protocol::{Amount, Price, Quantity, Stamp, Text};
 
@@ -62,8 +60,6 @@ impl Decimal for Amount {
 
 /// The initial capacity. Most texts fit without growing.
 const INITIAL_CAPACITY: usize = 1_024;
-/// Times in milliseconds that have 13 digits: from 2001 to 2286.
-const USUAL_TIMES: Range<u64> = 1_000_000_000_000..10_000_000_000_000;
 
 /// A JSON text being written.
 ///
@@ -72,13 +68,42 @@ const USUAL_TIMES: Range<u64> = 1_000_000_000_000..10_000_000_000_000;
 #[derive(Debug, Clone, Default)]
 pub struct Json {
     out: Vec<u8>,
-    at: usize,
+    /// Narrower than an index, so that adding a length to it needs no check for overflow.
+    at: u32,
     unit: TimeUnit,
-    /// The last time written, and its digits with their comma. Most messages repeat the same time several
-    /// times.
-    time: (u64, [u64; 2]),
+    /// The last time written. Most messages repeat the same time several times.
+    time: FormattedTime,
 }
 
+#[derive(Debug, Clone)]
+struct FormattedTime {
+    stamp: Stamp,
+    /// The digits with their comma, and the length of those.
+    text: digits::Buffer,
+    length: usize,
+}
+
+impl FormattedTime {
+    #[inline(never)]
+    fn of(stamp: Stamp, unit: TimeUnit) -> FormattedTime {
+        let mut time = FormattedTime { stamp, ..FormattedTime::default() };
+        time.length = digits::number(unit.of(stamp), &mut time.text);
+        time
+    }
+}
+
+impl Default for FormattedTime {
+    /// The same in each unit.
+    #[inline]
+    fn default() -> FormattedTime {
+        let mut text = digits::Buffer::default();
+        text[..2].copy_from_slice(b"0,");
+        FormattedTime { stamp: Stamp(0), text, length: 2 }
+    }
+}
+
+// Even the rare functions are `#[inline]`. The compiler then sees that they keep no pointer to the writer, and holds its
+// fields in registers from one value to the next.
 impl Json {
     #[inline]
     pub fn new(unit: TimeUnit) -> Json {
@@ -93,19 +118,23 @@ impl Json {
 
     /// Continues a text whose last array or object is still open.
     pub fn resume(text: String, unit: TimeUnit) -> Json {
-        Json { at: text.len(), out: text.into_bytes(), unit, ..Json::default() }
+        Json { at: text.len() as u32, out: text.into_bytes(), unit, ..Json::default() }
     }
 
     /// Starts a new text in the same buffer.
     #[inline]
     pub fn reset(&mut self, unit: TimeUnit) {
-        (self.at, self.unit) = (0, unit);
+        self.at = 0;
+        if self.unit != unit {
+            self.unit = unit;
+            self.time = FormattedTime::default();
+        }
     }
 
     /// Bytes of the text so far.
     #[inline]
     pub fn length(&self) -> usize {
-        self.at
+        self.at as usize
     }
 
     /// Reserves capacity for this many more bytes.
@@ -139,7 +168,7 @@ impl Json {
     #[inline]
     pub fn finish(mut self) -> String {
         self.uncomma();
-        self.out.truncate(self.at);
+        self.out.truncate(self.length());
         // Only valid UTF-8 was written.
         String::from_utf8(self.out).unwrap_or_default()
     }
@@ -148,7 +177,7 @@ impl Json {
     #[inline]
     pub fn bytes(&mut self) -> &[u8] {
         self.uncomma();
-        &self.out[..self.at]
+        &self.out[..self.length()]
     }
 
     #[inline]
@@ -166,49 +195,66 @@ impl Json {
 
     #[inline]
     fn uncomma(&mut self) {
-        self.at -= usize::from(self.out.get(self.at.wrapping_sub(1)) == Some(&b','));
+        self.at -= u32::from(self.out.get(self.length().wrapping_sub(1)) == Some(&b','));
     }
 
     /// Returns this many bytes of space after the text.
     #[inline(always)]
     fn spare(&mut self, length: usize) -> &mut [u8] {
-        let (at, end) = (self.at, self.at + length);
-        match at <= end && end <= self.out.len() {
-            true => &mut self.out[at..end],
-            false => &mut self.grow(length)[..length],
+        let at = self.length();
+        if at + length <= self.out.len() {
+            &mut self.out[at..at + length]
+        } else {
+            &mut self.grow(length)[..length]
         }
     }
 
     #[cold]
-    #[inline(never)]
+    #[inline]
     fn grow(&mut self, length: usize) -> &mut [u8] {
-        self.out.resize(self.at + length + INITIAL_CAPACITY / 4, 0);
-        &mut self.out[self.at..]
+        let at = self.length();
+        let end = at + length + INITIAL_CAPACITY / 4;
+        assert!(u32::try_from(end).is_ok(), "a JSON text of more than 4 GiB");
+        self.out.resize(end, 0);
+        &mut self.out[at..]
     }
 
     #[inline(always)]
     fn put(&mut self, bytes: &[u8]) {
-        let end = self.at + bytes.len();
-        self.spare(bytes.len()).copy_from_slice(bytes);
-        self.at = end;
+        self.value(None, bytes.len(), |out| {
+            out.copy_from_slice(bytes);
+            bytes.len()
+        });
     }
 
-    /// Writes a value of at most `N` bytes, with or without a name. `write` returns its length.
+    /// Writes a value of at most `length_max` bytes, with or without a name. `write` returns its length.
     // Inlined: names are literals, so that each is one copy of a known length.
+    #[inline(always)]
+    fn value(
+        &mut self,
+        name: Option<&str>,
+        length_max: usize,
+        write: impl FnOnce(&mut [u8]) -> usize,
+    ) {
+        let at = self.at;
+        let before = name.map_or(0, |name| name.len() + 3);
+        let (head, value) = self.spare(before + length_max).split_at_mut(before);
+        if let Some(name) = name {
+            head[0] = b'"';
+            head[1..=name.len()].copy_from_slice(name.as_bytes());
+            head[before - 2..].copy_from_slice(b"\":");
+        }
+        self.at = at + (before + write(value)) as u32;
+    }
+
+    /// Like `value`, for at most `N` bytes.
     #[inline(always)]
     fn piece<const N: usize>(
         &mut self,
         name: Option<&str>,
         write: impl FnOnce(&mut [u8; N]) -> usize,
     ) {
-        let (at, before) = (self.at, name.map_or(0, |name| name.len() + 3));
-        let (head, value) = self.spare(before + N).split_at_mut(before);
-        if let Some(name) = name {
-            head[0] = b'"';
-            head[1..=name.len()].copy_from_slice(name.as_bytes());
-            head[before - 2..].copy_from_slice(b"\":");
-        }
-        self.at = at + before + value.first_chunk_mut().map_or(0, write);
+        self.value(name, N, |out| out.first_chunk_mut().map_or(0, write));
     }
 
     /// Writes a constant value.
@@ -255,6 +301,7 @@ impl Json {
 
     /// Writes the content of a string, escaped as RFC 8259 requires.
     #[cold]
+    #[inline]
     fn escape(&mut self, text: &str) {
         for byte in text.bytes() {
             match byte {
@@ -267,18 +314,26 @@ impl Json {
     }
 
     /// Writes a string that is stored inline. It is copied with its padding.
-    #[inline]
-    fn inline_text<const N: usize>(&mut self, text: &Text<N>) {
+    #[inline(always)]
+    fn inline_text<const N: usize>(&mut self, name: Option<&str>, text: &Text<N>) {
         let length = text.as_bytes().len();
         // Padding bytes count as special too.
         if first_special(text.padded()).is_some_and(|at| at < length) {
-            return self.text(text.as_str());
+            return self.rare(name, &Json::quoted(text.as_str()));
         }
-        let room = self.spare(N + 3);
-        room[0] = b'"';
-        room[1..=N].copy_from_slice(text.padded());
-        room[1 + length..3 + length].copy_from_slice(b"\",");
-        self.at += length + 3;
+        self.value(name, N + 3, |out| {
+            out[0] = b'"';
+            out[1..=N].copy_from_slice(text.padded());
+            out[1 + length..3 + length].copy_from_slice(b"\",");
+            length + 3
+        });
+    }
+
+    #[cold]
+    fn quoted(text: &str) -> String {
+        let mut json = Json::default();
+        json.text(text);
+        json.finish()
     }
 
     /// Appends JSON that is already encoded.
@@ -330,7 +385,7 @@ impl Json {
     }
 
     #[cold]
-    #[inline(never)]
+    #[inline]
     fn rare(&mut self, name: Option<&str>, json: &str) {
         name.into_iter().for_each(|name| self.name(name));
         self.raw(json);
@@ -338,18 +393,18 @@ impl Json {
 
     #[inline]
     pub fn time(&mut self, stamp: Stamp) {
-        let time = self.unit.of(stamp);
-        if !USUAL_TIMES.contains(&time) {
-            return self.number(time);
+        self.any_time(None, stamp);
+    }
+
+    #[inline(always)]
+    fn any_time(&mut self, name: Option<&str>, stamp: Stamp) {
+        if stamp != self.time.stamp {
+            self.time = FormattedTime::of(stamp, self.unit);
         }
-        if time != self.time.0 {
-            self.time = (time, digits::thirteen(time));
-        }
-        let [first, last] = self.time.1;
-        self.piece(None, |out: &mut [u8; 16]| {
-            out[..8].copy_from_slice(&first.to_le_bytes());
-            out[8..].copy_from_slice(&last.to_le_bytes());
-            14
+        let FormattedTime { text, length, .. } = self.time;
+        self.piece(name, |out| {
+            *out = text;
+            length
         });
     }
 
@@ -376,16 +431,18 @@ impl Json {
     /// Like `text_field`, for a symbol, an asset or a client order id.
     #[inline(always)]
     pub fn inline_field<const N: usize>(&mut self, name: &str, text: &Text<N>) {
-        self.name(name);
-        self.inline_text(text);
+        self.inline_text(Some(name), text);
     }
 
     /// Writes a constant string that needs no escaping.
     #[inline(always)]
     pub fn word_field(&mut self, name: &str, word: &'static str) {
-        self.known(name, b"\"");
-        self.put(word.as_bytes());
-        self.put(b"\",");
+        self.value(Some(name), word.len() + 3, |out| {
+            out[0] = b'"';
+            out[1..=word.len()].copy_from_slice(word.as_bytes());
+            out[1 + word.len()..].copy_from_slice(b"\",");
+            word.len() + 3
+        });
     }
 
     /// Like `word_field`, for a pre-quoted enum value that every order has.
@@ -429,8 +486,7 @@ impl Json {
 
     #[inline(always)]
     pub fn time_field(&mut self, name: &str, stamp: Stamp) {
-        self.name(name);
-        self.time(stamp);
+        self.any_time(Some(name), stamp);
     }
 
     /// Writes units of 10^-`places` as a decimal string.
@@ -513,7 +569,7 @@ mod tests {
                     json.text(&text);
                     let written = json.take();
                     assert_eq!(serde_json::from_str::<String>(&written).unwrap(), text);
-                    json.inline_text(&Text::<39>::new(&text).unwrap());
+                    json.inline_text(None, &Text::<39>::new(&text).unwrap());
                     assert_eq!(json.finish(), written);
                 }
             }
@@ -543,6 +599,16 @@ mod tests {
     #[test]
     fn microseconds_are_shown_when_asked_for() {
         let stamp = Stamp(1_700_000_000_123_456_789);
+        let mut json = Json::default();
+        for unit in [TimeUnit::Millisecond, TimeUnit::Microsecond, TimeUnit::Millisecond] {
+            json.reset(unit);
+            let stamps = [stamp, Stamp(0), Stamp::NEVER, stamp, stamp];
+            json.array(|json| stamps.into_iter().for_each(|stamp| json.time(stamp)));
+            assert_eq!(
+                json.take(),
+                format!("{:?}", stamps.map(|stamp| unit.of(stamp))).replace(' ', "")
+            );
+        }
         assert_eq!(TimeUnit::Microsecond.of(stamp), 1_700_000_000_123_456);
     }
 }

@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use crate::sessions::Sessions;
 use crate::subscriptions::UserSubscriptions;
 use crate::table::EndpointTable;
+use crate::usual_order::UsualOrderHandler;
 use binance_streams::StreamServer;
 
 pub struct Api {
@@ -18,6 +19,8 @@ pub struct Api {
     pub(crate) sessions: Vec<Arc<Mutex<Sessions>>>,
     /// By order thread; empty if user data goes only to listen keys.
     pub(crate) subscriptions: Vec<Arc<Mutex<dyn UserSubscriptions>>>,
+    /// `None` if all requests take the general path.
+    pub(crate) usual_orders: Option<UsualOrderHandler>,
 }
 
 impl Api {
@@ -27,10 +30,11 @@ impl Api {
         table: &'static EndpointTable,
         streams: Arc<StreamServer>,
         subscriptions: Vec<Arc<Mutex<dyn UserSubscriptions>>>,
+        usual_orders: Option<UsualOrderHandler>,
     ) -> Arc<Api> {
         let gateway = Arc::clone(&streams.gateway);
         let threads = gateway.order_threads.iter();
         let sessions = threads.map(|thread| thread.lock().register(Sessions::default())).collect();
-        Arc::new(Api { gateway, table, streams, sessions, subscriptions })
+        Arc::new(Api { gateway, table, streams, sessions, subscriptions, usual_orders })
     }
 }

@@ -22,9 +22,12 @@ pub struct Credentials<'a> {
     pub session: Option<Caller>,
     /// Whether the signature is valid for the key. Computed once.
     pub is_signed: OnceCell<bool>,
+    /// The result of [`Credentials::session_permissions`].
+    pub permissions: OnceCell<Option<u8>>,
 }
 
 impl Credentials<'_> {
+    #[inline]
     pub fn none() -> Credentials<'static> {
         let payload = &String::new;
         Credentials {
@@ -33,7 +36,15 @@ impl Credentials<'_> {
             signature: None,
             session: None,
             is_signed: OnceCell::new(),
+            permissions: OnceCell::new(),
         }
+    }
+
+    /// Returns the permissions of the session's key, unless it has been deleted or replaced.
+    #[inline]
+    pub(crate) fn session_permissions(&self, state: &OrderState) -> Option<u8> {
+        let look_up = || Some(session_key(state, self.session?).ok()?.permissions);
+        *self.permissions.get_or_init(look_up)
     }
 
     /// `key` must be the key that the request names.
@@ -43,6 +54,12 @@ impl Credentials<'_> {
             signed.is_some_and(|(verifier, it)| verifier.verify(&(self.payload)(), it))
         })
     }
+}
+
+/// Whether a key exists and is exempt from rate limits.
+#[inline]
+pub(crate) fn is_unlimited(permissions: Option<u8>) -> bool {
+    permissions.is_some_and(|permissions| permissions & key_permission::UNLIMITED != 0)
 }
 
 /// Returns the key that a session logged on with, unless it has been deleted or replaced.

@@ -31,6 +31,7 @@ mod sessions;
 pub mod socket_api;
 pub mod subscriptions;
 pub mod table;
+pub mod usual_order;
 pub mod window;
 
 pub use api::Api;

@@ -1,6 +1,8 @@
 //! The parameters of a request, from a query, a body or JSON, and their typed getters. A value is stored as
 //! text until a getter parses it.
 
+pub(crate) mod values;
+
 use std::borrow::Cow;
 use std::fmt;
 
@@ -8,15 +10,15 @@ use gateway_core::error::ApiError;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
 use gateway_core::wire::http::decode;
 use json_scan::{JsonScanner, ParseError};
-use protocol::{DecimalError, Price, Quantity, number::parse_decimal};
+use protocol::{Price, Quantity};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
+use values::{INTEGER_RANGE, parse_boolean, parse_integer, parse_signed, parse_units};
+
 /// More parameters than any Binance request has.
 pub const PARAMS_MAX: usize = 64;
-/// The legal ranges that Binance prints for a decimal, an integer and an id.
-pub const DECIMAL_RANGE: &str = "^([0-9]{1,20})(\\.[0-9]{1,20})?$";
-pub const INTEGER_RANGE: &str = "^[0-9]{1,20}$";
+/// The legal ranges that Binance prints for an id and a symbol.
 pub const CLIENT_ORDER_ID_RANGE: &str = "^[a-zA-Z0-9-_]{1,36}$";
 pub const SYMBOL_RANGE: &str = "^[\\w\\-._&&[^a-z]]{1,50}$";
 
@@ -35,9 +37,35 @@ pub struct Params<'a> {
     entries: Vec<Param<'a>>,
     /// The number of parameters above the limit, which are not stored. It is 0 when a request is run.
     excess: usize,
-    /// The [`name_bit`]s of all entries. This speeds up lookups, because most names that are looked up were
-    /// not sent.
-    name_bits: u64,
+    /// By [`usual_number`]: one more than the index of that name's entry, or 0 if it was not sent.
+    usual_entries: [u8; 16],
+    /// The [`name_bit`]s of the other entries. Most such names that are looked up were not sent.
+    other_bits: u64,
+}
+
+/// Numbers the names that most orders and cancels have. For a literal name this is done at compile time, so finding its
+/// entry takes one load.
+#[inline(always)]
+fn usual_number(name: &str) -> Option<usize> {
+    Some(match name {
+        "symbol" => 0,
+        "side" => 1,
+        "type" => 2,
+        "timeInForce" => 3,
+        "price" => 4,
+        "quantity" => 5,
+        "timestamp" => 6,
+        "recvWindow" => 7,
+        "apiKey" => 8,
+        "signature" => 9,
+        "newClientOrderId" => 10,
+        "newOrderRespType" => 11,
+        "orderId" => 12,
+        "origClientOrderId" => 13,
+        "selfTradePreventionMode" => 14,
+        "returnRateLimits" => 15,
+        _ => return None,
+    })
 }
 
 /// Hashes a name to one of 64 bits, cheaply, so that most names get different bits.
@@ -47,57 +75,20 @@ fn name_bit(name: &str) -> u64 {
     1 << ((5 * name.len() + 3 * usize::from(first) + usize::from(last)) % 64)
 }
 
-/// Compares two names. Nearly all have 4 to 16 bytes, and for those a call to `memcmp` costs more than comparing.
-#[inline(always)]
-fn is_same(name: &str, other: &str) -> bool {
-    let (a, b) = (name.as_bytes(), other.as_bytes());
-    a.len() == b.len()
-        && match a.len() {
-            4..=8 => {
-                a.first_chunk::<4>() == b.first_chunk() && a.last_chunk::<4>() == b.last_chunk()
-            }
-            9..=16 => {
-                a.first_chunk::<8>() == b.first_chunk() && a.last_chunk::<8>() == b.last_chunk()
-            }
-            _ => a == b,
-        }
-}
-
-/// Parses up to 19 digits, which cannot overflow.
-#[inline]
-fn short_integer(digits: &[u8]) -> Option<u64> {
-    let add = |sum: u64, it: &u8| it.is_ascii_digit().then(|| 10 * sum + u64::from(it - b'0'));
-    (1..=19).contains(&digits.len()).then(|| digits.iter().try_fold(0, add))?
-}
-
-/// Parses a decimal with a point that needs no 128-bit arithmetic: up to 10 digits before it, and 8 after it.
-#[inline]
-fn short_decimal(text: &[u8]) -> Option<u64> {
-    let point = text.iter().take(11).position(|it| *it == b'.')?;
-    let unit = 10u64.pow(8usize.checked_sub(text.len() - point - 1)? as u32);
-    Some(
-        short_integer(&text[..point])? * protocol::SCALE
-            + short_integer(&text[point + 1..])? * unit,
-    )
-}
-
 impl<'a> Params<'a> {
     /// Parses a REST request: the query, then the body. For duplicates the query wins, as Binance documents.
     ///
     /// Errors: invalid percent-encoding, a name twice in the query or in the body, or too many parameters.
     pub fn of_rest(query: &'a str, body: &'a str) -> Result<Params<'a>, ApiError> {
         let mut params = Params::with_capacity(16);
-        for (index, part) in [query, body].into_iter().enumerate() {
+        for part in [query, body] {
             let from = params.entries.len();
             for pair in part.split('&').filter(|pair| !pair.is_empty()) {
                 let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-                let (name, value) = (decode(name)?, decode(value)?);
-                if params.entries[from..].iter().any(|it| it.name == name) {
-                    let text = "Duplicate values for a parameter detected.";
-                    return Err(ApiError::new(-1101, text));
-                }
-                if index == 0 || !params.entries[..from].iter().any(|it| it.name == name) {
-                    params.push(name, value, false);
+                if let Err(earlier) = params.push(decode(name)?, decode(value)?, false)
+                    && earlier >= from
+                {
+                    return Err(ApiError::new(-1101, DUPLICATE));
                 }
             }
         }
@@ -116,32 +107,30 @@ impl<'a> Params<'a> {
     }
 
     /// The fast path of `of_json` for an object of the usual shape. After an error, `serde_json` must parse it.
+    #[inline(always)]
     pub(crate) fn scan(scanner: &mut JsonScanner<'a, str>) -> Result<Params<'a>, ParseError> {
-        let mut entries: Vec<Param<'a>> = Vec::with_capacity(16);
-        let mut name_bits = 0;
-        scanner.plain_object(|name, scanner| {
-            let value = scanner.plain_value()?;
-            let may_be_repeated = name_bits & name_bit(name) != 0;
-            let is_repeated = may_be_repeated && entries.iter().any(|entry| entry.name == name);
-            if entries.len() == PARAMS_MAX || is_repeated {
+        let mut params = Params::with_capacity(16);
+        let mut has_field = scanner.begin_object()?;
+        while has_field {
+            let name = scanner.plain_name()?;
+            let pushed = params.push(name.into(), scanner.plain_value()?.into(), false);
+            if pushed.is_err() || params.excess > 0 {
                 return Err(scanner.error("a repeated parameter, or too many"));
             }
-            name_bits |= name_bit(name);
-            entries.push(Param { name: name.into(), value: value.into(), is_null: false });
-            Ok(())
-        })?;
-        Ok(Params { entries, excess: 0, name_bits })
+            has_field = scanner.end_field()?;
+        }
+        Ok(params)
     }
 
     /// Creates an empty list, for an API that translates its requests into parameters.
+    #[inline]
     pub fn with_capacity(capacity: usize) -> Params<'a> {
         Params { entries: Vec::with_capacity(capacity), ..Params::default() }
     }
 
-    /// Adds a parameter that is not in the list yet.
-    #[inline]
+    /// Adds a parameter, unless the list has one of that name.
     pub fn add(&mut self, name: impl Into<Cow<'a, str>>, value: impl Into<Cow<'a, str>>) {
-        self.push(name.into(), value.into(), false);
+        let _ = self.push(name.into(), value.into(), false);
     }
 
     /// Returns a copy that owns its text.
@@ -152,18 +141,40 @@ impl<'a> Params<'a> {
             value: own(&it.value),
             is_null: it.is_null,
         };
-        Params {
-            entries: self.entries.iter().map(entry).collect(),
-            excess: self.excess,
-            name_bits: self.name_bits,
-        }
+        let Params { excess, usual_entries, other_bits, .. } = *self;
+        let entries = self.entries.iter().map(entry).collect();
+        Params { entries, excess, usual_entries, other_bits }
     }
 
-    fn push(&mut self, name: Cow<'a, str>, value: Cow<'a, str>, is_null: bool) {
-        self.name_bits |= name_bit(&name);
-        match self.entries.len() < PARAMS_MAX {
-            true => self.entries.push(Param { name, value, is_null }),
-            false => self.excess += 1,
+    /// Errors: the index of the entry that has this name already.
+    #[inline(always)]
+    fn push(
+        &mut self,
+        name: Cow<'a, str>,
+        value: Cow<'a, str>,
+        is_null: bool,
+    ) -> Result<(), usize> {
+        let number = usual_number(&name);
+        self.position_by(number, &name).map_or(Ok(()), Err)?;
+        if self.entries.len() == PARAMS_MAX {
+            self.excess += 1;
+            return Ok(());
+        }
+        match number {
+            Some(number) => self.usual_entries[number] = self.entries.len() as u8 + 1,
+            None => self.other_bits |= name_bit(&name),
+        }
+        self.entries.push(Param { name, value, is_null });
+        Ok(())
+    }
+
+    /// Returns the index of the entry with this name. `number` is its [`usual_number`].
+    #[inline(always)]
+    fn position_by(&self, number: Option<usize>, name: &str) -> Option<usize> {
+        match number {
+            Some(number) => usize::from(self.usual_entries[number]).checked_sub(1),
+            None if self.other_bits & name_bit(name) == 0 => None,
+            None => search(&self.entries, name),
         }
     }
 
@@ -190,50 +201,50 @@ impl<'a> Params<'a> {
 
     /// How many of the parameters sent have a name in one of these lists.
     pub fn count_of(&self, lists: &[&[&str]]) -> usize {
-        let is_known =
-            |name: &str| lists.iter().any(|names| names.iter().any(|it| is_same(it, name)));
-        self.entries.iter().filter(|it| is_known(&it.name)).count()
+        // One bit for each entry, because a name may be in several lists.
+        let mut found = 0u64;
+        let mut count = 0;
+        for names in lists {
+            for name in *names {
+                if count == self.entries.len() {
+                    return count;
+                }
+                if let Some(index) = self.position_by(usual_number(name), name) {
+                    count += usize::from(found & (1 << index) == 0);
+                    found |= 1 << index;
+                }
+            }
+        }
+        count
     }
 
     /// Returns the value of a parameter. An empty string and null count as not sent.
-    #[inline]
+    #[inline(always)]
     pub fn get(&self, name: &str) -> Option<&str> {
-        if self.name_bits & name_bit(name) == 0 { None } else { self.find(name) }
+        let entry = self.entries.get(self.position_by(usual_number(name), name)?)?;
+        (!entry.is_null && !entry.value.is_empty()).then_some(&entry.value)
     }
 
-    fn find(&self, name: &str) -> Option<&str> {
-        let found = self.entries.iter().find(|it| is_same(&it.name, name) && !it.is_null)?;
-        Some(&*found.value).filter(|value| !value.is_empty())
-    }
-
+    #[inline]
     pub fn has(&self, name: &str) -> bool {
         self.get(name).is_some()
     }
 
+    #[inline]
     pub fn required(&self, name: &str) -> Result<&str, ApiError> {
         self.get(name).ok_or_else(|| ApiError::mandatory(name))
     }
 
     /// An unsigned integer.
+    #[inline(always)]
     pub fn integer(&self, name: &str) -> Result<Option<u64>, ApiError> {
-        let Some(text) = self.get(name) else { return Ok(None) };
-        if let Some(number) = short_integer(text.as_bytes()) {
-            return Ok(Some(number));
-        }
-        if !text.bytes().all(|byte| byte.is_ascii_digit()) || text.len() > 20 {
-            return Err(ApiError::illegal(name, INTEGER_RANGE));
-        }
-        text.parse().map(Some).map_err(|_| ApiError::overflow(name))
+        self.get(name).map(|text| parse_integer(name, text)).transpose()
     }
 
     /// A signed integer.
+    #[inline(always)]
     pub fn signed(&self, name: &str) -> Result<Option<i64>, ApiError> {
-        let Some(text) = self.get(name) else { return Ok(None) };
-        let digits = text.strip_prefix('-').unwrap_or(text);
-        if digits.is_empty() || digits.len() > 20 || !digits.bytes().all(|it| it.is_ascii_digit()) {
-            return Err(ApiError::illegal(name, INTEGER_RANGE));
-        }
-        text.parse().map(Some).map_err(|_| ApiError::overflow(name))
+        self.get(name).map(|text| parse_signed(name, text)).transpose()
     }
 
     /// `limit`: the default if absent, and capped at the maximum, as on Binance.
@@ -245,33 +256,19 @@ impl<'a> Params<'a> {
         }
     }
 
+    #[inline(always)]
     pub fn boolean(&self, name: &str) -> Result<Option<bool>, ApiError> {
-        match self.get(name) {
-            None => Ok(None),
-            Some(text) if text.eq_ignore_ascii_case("true") => Ok(Some(true)),
-            Some(text) if text.eq_ignore_ascii_case("false") => Ok(Some(false)),
-            Some(_) => Err(ApiError::illegal(name, "^(true|false)$")),
-        }
+        self.get(name).map(|text| parse_boolean(name, text)).transpose()
     }
 
-    /// A decimal in units of 10^-8, at most 2^63 − 1.
-    fn units(&self, name: &str) -> Result<Option<u64>, ApiError> {
-        let Some(text) = self.get(name) else { return Ok(None) };
-        match short_decimal(text.as_bytes()).map_or_else(|| parse_decimal(text), |it| Ok(it.into()))
-        {
-            Ok(units) if units <= i64::MAX as u128 => Ok(Some(units as u64)),
-            Ok(_) | Err(DecimalError::TooLarge) => Err(ApiError::overflow(name)),
-            Err(DecimalError::TooPrecise) => Err(ApiError::too_precise(name)),
-            Err(DecimalError::Malformed) => Err(ApiError::illegal(name, DECIMAL_RANGE)),
-        }
-    }
-
+    #[inline(always)]
     pub fn price(&self, name: &str) -> Result<Option<Price>, ApiError> {
-        Ok(self.units(name)?.map(Price))
+        self.get(name).map(|text| parse_units(name, text).map(Price)).transpose()
     }
 
+    #[inline(always)]
     pub fn quantity(&self, name: &str) -> Result<Option<Quantity>, ApiError> {
-        Ok(self.units(name)?.map(Quantity))
+        self.get(name).map(|text| parse_units(name, text).map(Quantity)).transpose()
     }
 
     /// A list: a JSON array of strings without spaces. REST sends it percent-encoded, the WebSocket API as a
@@ -289,6 +286,11 @@ impl<'a> Params<'a> {
             false => serde_json::from_str(&text).map(Some).map_err(|_| illegal()),
         }
     }
+}
+
+#[inline(never)]
+fn search(entries: &[Param<'_>], name: &str) -> Option<usize> {
+    entries.iter().position(|entry| entry.name == name)
 }
 
 const DUPLICATE: &str = "Duplicate values for a parameter detected.";
@@ -310,12 +312,12 @@ impl<'de> Visitor<'de> for ParamsVisitor<'_> {
         let mut params = Params::with_capacity(16);
         while let Some(Name(name)) = map.next_key()? {
             let raw: &'de RawValue = map.next_value()?;
-            if params.entries.iter().any(|entry| entry.name == name) {
+            if search(&params.entries, &name).is_some() {
                 *self.has_duplicate = true;
                 return Err(serde::de::Error::custom(DUPLICATE));
             }
             let value = unquote(raw.get()).map_err(serde::de::Error::custom)?;
-            params.push(name, value, raw.get() == "null");
+            let _ = params.push(name, value, raw.get() == "null");
         }
         Ok(params)
     }
@@ -365,26 +367,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_short_decimal_has_the_value_that_the_general_parser_gives() {
-        let parts = [
-            "",
-            "0",
-            "7",
-            "05",
-            "x",
-            "-1",
-            "1.",
-            "12345678",
-            "123456789",
-            "9999999999",
-            "99999999999",
-        ];
-        let texts =
-            parts.iter().flat_map(|integer| parts.map(|decimals| format!("{integer}.{decimals}")));
-        let short =
-            Vec::from_iter(texts.filter_map(|text| Some((short_decimal(text.as_bytes())?, text))));
-        assert_eq!(short.len(), 24);
-        short.iter().for_each(|(units, text)| assert_eq!(parse_decimal(text), Ok((*units).into())));
+    fn usual_and_other_names_are_found_and_counted_as_by_a_search() {
+        let usual = "symbol side type timeInForce price quantity timestamp recvWindow apiKey signature \
+                     newClientOrderId newOrderRespType orderId origClientOrderId \
+                     selfTradePreventionMode returnRateLimits";
+        let others = "stopPrice icebergQty Symbol symbols sid tyqe limit";
+        let names = Vec::from_iter(usual.split(' ').chain(others.split(' ')));
+        let mut random = protocol::random::Random::new(1);
+        for _ in 0..2_000 {
+            let mut some = || Vec::from_iter(names.iter().copied().filter(|_| random.chance(1, 3)));
+            let [sent, first, second] = [some(), some(), some()];
+            let query = String::from_iter(sent.iter().map(|name| format!("{name}=of-{name}&")));
+            let params = Params::of_rest(&query, "").unwrap();
+            for name in &names {
+                let expected = sent.contains(name).then(|| format!("of-{name}"));
+                assert_eq!(params.get(name), expected.as_deref(), "{query}");
+            }
+            let known = sent.iter().filter(|name| first.contains(name) || second.contains(name));
+            assert_eq!(params.count_of(&[&first, &second]), known.count(), "{query}");
+        }
     }
 
     #[test]

@@ -5,9 +5,9 @@ use gateway_core::error::ApiError;
 use gateway_core::state::OrderState;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitExceeded};
 use protocol::MILLISECOND_NS;
-use protocol::command::{ApiKey, key_permission};
+use protocol::command::ApiKey;
 
-use crate::credentials::{Credentials, session_key};
+use crate::credentials::{Credentials, is_unlimited};
 
 /// Returns the error for a client that is over its request weight. Futures have their own texts.
 pub fn over_the_limit(scope: LimitScope, exceeded: RateLimitExceeded) -> ApiError {
@@ -34,18 +34,15 @@ pub(crate) fn rate_limit_key(
     credentials: &Credentials<'_>,
 ) -> (ClientId, bool) {
     let named = credentials.key.filter(|text| !text.is_empty());
-    let named = named.and_then(|text| ApiKey::new(text).ok());
-    let known = named.and_then(|key| state.accounts.keys.get(&key));
-    let owner = match (named, known) {
-        (Some(key), Some(known)) if credentials.is_signed_with(&key, &state.verifiers) => {
-            Some((key, known))
-        }
-        (Some(key), _) => return (ClientId::unproven(peer, Some(key)), false),
-        (None, _) => {
-            let session = credentials.session;
-            session.and_then(|caller| Some((caller.key, session_key(state, caller).ok()?)))
-        }
+    let Some(key) = named.and_then(|text| ApiKey::new(text).ok()) else {
+        let permissions = credentials.session_permissions(state);
+        let session = credentials.session.as_ref().filter(|_| permissions.is_some());
+        return (ClientId::of(peer, session.map(|caller| caller.key)), is_unlimited(permissions));
     };
-    let is_unlimited = owner.is_some_and(|(_, key)| key.may(key_permission::UNLIMITED));
-    (ClientId::of(peer, owner.map(|(key, _)| key)), is_unlimited)
+    match state.accounts.keys.get(&key) {
+        Some(known) if credentials.is_signed_with(&key, &state.verifiers) => {
+            (ClientId::of(peer, Some(key)), is_unlimited(Some(known.permissions)))
+        }
+        _ => (ClientId::unproven(peer, Some(key)), false),
+    }
 }

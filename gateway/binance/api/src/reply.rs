@@ -15,7 +15,7 @@ pub use crate::api_response::ApiResponse;
 use crate::binary::Sbe;
 
 /// The id of a request as it is echoed: JSON, a short text or a number.
-pub(crate) type RequestId = protocol::Text<160>;
+type RequestId = Box<str>;
 
 /// What the request log shows of a result that was never JSON.
 pub(crate) const SBE_RESULT: &str = "(SBE)";
@@ -65,7 +65,7 @@ impl SbeReply {
             self.outbox.release_place();
         }
         let send = move || {
-            let message = self.sbe.socket_response(self.id.as_str(), &response, self.with_limits);
+            let message = self.sbe.socket_response(&self.id, &response, self.with_limits);
             self.outbox.respond_framed(measured, |out| push_binary(out, &[&message]));
         };
         match runtime {
@@ -85,7 +85,7 @@ impl SbeReply {
         log(logged, Ok(SBE_RESULT));
         outbox.respond_framed(measured, |out| {
             sbe.push_frame(out, |writer| {
-                let writer = sbe.envelope(writer, id.as_str(), 200, with_limits.then_some(used));
+                let writer = sbe.envelope(writer, &id, 200, with_limits.then_some(used));
                 writer.message32(|writer| writer.0.extend_from_slice(result));
             });
         });
@@ -159,10 +159,7 @@ impl Reply {
             Reply::SbeSocket(reply) => reply.send(response, measured),
             Reply::Socket { outbox, id, with_limits, logged } => {
                 log(logged, response.result.as_deref());
-                outbox.respond(
-                    &[socket_response(id.as_str(), &response, with_limits).bytes()],
-                    measured,
-                );
+                outbox.respond(&[socket_response(&id, &response, with_limits).bytes()], measured);
             }
         }
     }

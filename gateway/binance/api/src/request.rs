@@ -9,21 +9,20 @@ use std::time::Instant;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::OrderCore;
-use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage, Statuses};
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use methods::Method;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
 
 use crate::api::Api;
 use crate::console;
-use crate::credentials::{Credentials, session_key};
+use crate::credentials::{Credentials, is_unlimited};
 use crate::endpoint::{COMMON, Call, Caller, CommandRequest, Endpoint, Handler, SIGNED, Security};
 use crate::params::Params;
 use crate::query;
 use crate::rate_limit_key::{over_the_limit, rate_limit_key};
 use crate::reply::{ApiResponse, Reply};
 use crate::window::{Clocks, Window};
-use accounts::Key;
 
 /// The maximum length of an API key.
 const KEY_LENGTH_MAX: usize = 64;
@@ -39,6 +38,8 @@ pub struct Request<'a> {
     pub is_socket: bool,
     /// When it was completely received.
     pub received_at: Instant,
+    /// The exchange's time, if the caller has just read it.
+    pub now: Option<Stamp>,
 }
 
 /// The outcome of running a request.
@@ -62,26 +63,19 @@ impl Request<'_> {
                 used: RateLimitUsage::NOTHING,
             });
         }
-        let now = core.state.now();
-        let (client, is_unlimited) = self.client(core);
+        let now = self.now.unwrap_or_else(|| core.state.now());
+        let (client, is_exempt) = self.client(core);
         let weight = (self.endpoint.weight)(self.params);
-        let charged = match is_unlimited {
-            true => Ok(Statuses::EMPTY),
-            false => core.state.shared.limits().charge(self.scope, &client, weight, now),
-        };
-        let mut used = match charged {
-            Ok(weights) => RateLimitUsage { weights, ..RateLimitUsage::NOTHING },
-            Err(error) => {
-                let weights = core.state.shared.limits().weights_used(self.scope, &client, now);
-                let used = RateLimitUsage { weights, ..RateLimitUsage::NOTHING };
-                let error = over_the_limit(self.scope, error);
-                if self.endpoint.is_command() {
-                    record_rejection(core, self, &error);
-                }
-                return Dispatch::Now(ApiResponse { result: Err(error), used });
+        let client = (!is_exempt).then_some(client);
+        let mut used = RateLimitUsage::NOTHING;
+        if let Some(client) = &client
+            && let Err(error) = charge_weight(core, self.scope, client, weight, now, &mut used)
+        {
+            if self.endpoint.is_command() {
+                record_rejection(core, self, &error);
             }
-        };
-        let client = (!is_unlimited).then_some(client);
+            return Dispatch::Now(ApiResponse { result: Err(error), used });
+        }
         match self.check_and_run(core, api, now, client, &mut used, reply) {
             Ok(dispatch) => dispatch,
             Err(error) => {
@@ -194,33 +188,36 @@ impl Request<'_> {
         if let (None, None, Some(session)) =
             (credentials.key, credentials.signature, credentials.session)
         {
-            let deadline = self.deadline(core, || session_key(&core.state, session).ok(), now)?;
-            let key = session_key(&core.state, session)?;
-            permitted(key, security)?;
+            let permissions = credentials.session_permissions(&core.state);
+            let deadline = self.deadline(core, permissions, now)?;
+            permitted(permissions.ok_or_else(ApiError::key)?, security)?;
             return Ok((session, deadline));
         }
         self.check_key()?;
         let signature = credentials.signature.filter(|it| !it.is_empty());
         signature.ok_or_else(|| ApiError::mandatory("signature"))?;
         let key = ApiKey::new(credentials.key.unwrap_or("")).map_err(|_| key_format())?;
-        let deadline = self.deadline(core, || core.state.accounts.keys.get(&key), now)?;
-        let known = core.state.accounts.keys.get(&key).ok_or_else(ApiError::key)?;
+        let known = core.state.accounts.keys.get(&key);
+        let deadline = self.deadline(core, known.map(|known| known.permissions), now)?;
+        let known = known.ok_or_else(ApiError::key)?;
         if !credentials.is_signed_with(&key, &core.state.verifiers) {
             return Err(ApiError::new(-1022, "Signature for this request is not valid."));
         }
-        permitted(known, security)?;
+        permitted(known.permissions, security)?;
         Ok((Caller { account: known.account, key, since: known.added }, deadline))
     }
 
-    fn deadline<'d>(
+    /// `permissions` are those of the request's key, if it exists.
+    #[inline]
+    fn deadline(
         &self,
-        core: &'d OrderCore,
-        key: impl Fn() -> Option<&'d Key>,
+        core: &OrderCore,
+        permissions: Option<u8>,
         now: Stamp,
     ) -> Result<Stamp, ApiError> {
-        let is_tool = || key().is_some_and(|key| key.may(key_permission::UNLIMITED));
+        let is_tool = is_unlimited(permissions);
         let window = Window::read(self.params)?;
-        window.deadline(core, now, || match (is_tool(), self.credentials.signature) {
+        window.deadline(core, now, || match (is_tool, self.credentials.signature) {
             // The web UI cannot keep up with a fast clock, and a session's requests cannot be replayed.
             (true, None) => Clocks::Any,
             // Unlimited keys belong to the operator's tools, which know only the system clock.
@@ -228,6 +225,22 @@ impl Request<'_> {
             (false, _) => Clocks::Exchange,
         })
     }
+}
+
+/// Charges the weight of a request. Its response shows `used`, also if the client is over the limit.
+pub fn charge_weight(
+    core: &OrderCore,
+    scope: LimitScope,
+    client: &ClientId,
+    weight: u32,
+    now: Stamp,
+    used: &mut RateLimitUsage,
+) -> Result<(), ApiError> {
+    let mut limits = core.state.shared.limits();
+    let charged = limits.charge(scope, client, weight, now);
+    used.weights =
+        charged.as_ref().copied().unwrap_or_else(|_| limits.weights_used(scope, client, now));
+    charged.map(drop).map_err(|exceeded| over_the_limit(scope, exceeded))
 }
 
 /// Records that a signed request was rejected before it became a command, and notifies the operators.
@@ -286,13 +299,15 @@ fn key_format() -> ApiError {
     ApiError::new(-2014, "API-key format invalid.")
 }
 
-pub fn permitted(key: &Key, security: Security) -> Result<(), ApiError> {
+/// Errors: a key with these permissions may not call such an endpoint.
+#[inline]
+pub fn permitted(permissions: u8, security: Security) -> Result<(), ApiError> {
     let needed = match security {
         Security::Trade => key_permission::TRADE,
         Security::UserData => key_permission::USER_DATA,
         Security::None => return Ok(()),
     };
-    if key.may(needed) { Ok(()) } else { Err(ApiError::key()) }
+    if permissions & needed != 0 { Ok(()) } else { Err(ApiError::key()) }
 }
 
 /// Returns the deadline of a signed request: its timestamp plus its `recvWindow`.
@@ -371,6 +386,7 @@ pub fn sign_in(
         peer,
         is_socket: true,
         received_at: Instant::now(),
+        now: None,
     };
     check_names(endpoint, params, true)?;
     let security = match core.state.accounts.keys.get(&key_of(params)?) {

@@ -178,6 +178,7 @@ impl RestRequest<'_> {
                 peer: self.peer,
                 is_socket: false,
                 received_at,
+                now: None,
             };
             let mut core = gateway.orders(self.thread);
             core.request_faults = self.faults.clone();

@@ -11,6 +11,7 @@ use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::{ConnectionPermit, is_slice_over};
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::options::Time;
 use gateway_core::request_log::{LoggedRequest, Received, Via};
 use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
@@ -36,15 +37,16 @@ use websocket::{Codec, InvalidFrame, Message};
 use crate::api::Api;
 use crate::binary::Sbe;
 use crate::credentials::{Credentials, session_key};
-use crate::endpoint::Caller;
+use crate::endpoint::{Caller, Endpoint};
 use crate::params::Params;
 use crate::payload::payload_of_ws;
 use crate::rate_limit_key::{over_the_limit, rate_limit_key};
-use crate::reply::{self, ApiResponse, Reply, RequestId, SbeReply, socket_response};
+use crate::reply::{self, ApiResponse, Reply, SbeReply, socket_response};
 use crate::request::{
     Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
 };
 use crate::subscriptions::{Subscription, UserSubscriptions};
+use crate::usual_order::{UsualCall, UsualOrder};
 use crate::{clock, console, query};
 
 /// The request weight of opening a connection (web-socket-api.md).
@@ -53,8 +55,6 @@ pub const CONNECT_WEIGHT: u32 = 2;
 const SESSION_WEIGHT: u32 = 2;
 const ID_RANGE: &str = "^[a-zA-Z0-9-_]{1,36}$";
 const ID_LENGTH_MAX: usize = 36;
-/// Four bytes a character, and the quotation marks.
-const REQUEST_ID_BYTES_MAX: usize = 4 * ID_LENGTH_MAX + 2;
 
 /// The parameters with which a connection was opened.
 #[derive(Clone, Copy)]
@@ -103,6 +103,7 @@ pub async fn serve(
         next_subscription: 0,
         awaiting_key: None,
         has_awaited_key: false,
+        slice_began: None,
         protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
     };
     sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe));
@@ -143,6 +144,8 @@ fn read(
     let mut core = gateway.orders(session.connect_params.thread);
     let (mut progress, mut requests) = (ReadProgress::Some, 0);
     let interceptor = session.fairness.engaged_interceptor();
+    let is_live = gateway.options.time == Time::Machine;
+    session.slice_began = is_live.then(|| gateway.shared.system_time());
     while progress == ReadProgress::Some {
         if core.must_pause(&session.outbox) {
             progress = ReadProgress::Paused;
@@ -261,51 +264,43 @@ fn scan_frame(text: &str) -> Result<Frame<'_>, ParseError> {
     let mut id = None;
     let mut method = None;
     let mut params = None;
-    scanner.plain_object(|name, scanner| {
-        match name {
+    let mut has_field = scanner.begin_object()?;
+    while has_field {
+        match scanner.plain_name()? {
             "id" if id.is_none() => id = Some(scanner.raw_plain_value()?),
             "method" if method.is_none() => method = Some(Cow::Borrowed(scanner.plain_text()?)),
-            "params" if params.is_none() => params = Some(Params::scan(scanner)?),
+            "params" if params.is_none() => params = Some(Params::scan(&mut scanner)?),
             _ => return Err(scanner.error("an unknown or repeated field")),
         }
-        Ok(())
-    })?;
+        has_field = scanner.end_field()?;
+    }
     scanner.end()?;
     Ok(Frame { id, method, params: Ok(params.unwrap_or_default()) })
 }
 
-/// Whether an id has at most 36 characters, and fits the buffer with its escapes.
-fn is_short(json: &str) -> bool {
-    json.chars().count() <= ID_LENGTH_MAX + 2 && json.len() <= REQUEST_ID_BYTES_MAX
-}
-
 /// Returns the id as it is echoed: an integer, a short string, or null.
-fn id_of<'a>(frame: &Frame<'a>) -> Result<&'a str, ApiError> {
-    let Some(text) = frame.id else { return Ok("null") };
-    let is_text = text.len() >= 2 && text.starts_with('"');
-    let is_number = text.strip_prefix('-').unwrap_or(text).bytes().all(|it| it.is_ascii_digit())
-        && text.parse::<i64>().is_ok();
-    match (is_text, is_number || text == "null") {
-        (true, _) if is_short(text) => Ok(text),
-        (_, true) => Ok(text),
-        _ => Err(ApiError::illegal("id", ID_RANGE)),
-    }
+#[inline]
+fn checked_id(id: Option<&str>) -> Result<&str, ApiError> {
+    const QUOTED_LENGTH_MAX: usize = ID_LENGTH_MAX + 2;
+    let Some(text) = id else { return Ok("null") };
+    let is_valid = if text.len() >= 2 && text.starts_with('"') {
+        text.len() <= QUOTED_LENGTH_MAX || text.chars().count() <= QUOTED_LENGTH_MAX
+    } else {
+        !text.starts_with('+') && text.parse::<i64>().is_ok() || text == "null"
+    };
+    if is_valid { Ok(text) } else { Err(ApiError::illegal("id", ID_RANGE)) }
 }
 
 /// Whether this JSON is an id that a request may have.
 pub fn is_valid_id(id: &str) -> bool {
-    id_of(&Frame { id: Some(id), method: None, params: Ok(Params::default()) }).is_ok()
-}
-
-/// The id fits, because its length was checked.
-fn request_id(id: &str) -> RequestId {
-    RequestId::new(id).unwrap_or(RequestId::EMPTY)
+    checked_id(Some(id)).is_ok()
 }
 
 /// Runs all parsers on a frame, for fuzzing. It must never panic.
 pub fn parse(text: &str) -> Result<(), ApiError> {
+    UsualOrder::default().read(text);
     let frame = parse_frame(text)?;
-    id_of(&frame)?;
+    checked_id(frame.id)?;
     let params = frame.params?;
     let pairs: Vec<_> = params.pairs().collect();
     payload_of_ws(&pairs);
@@ -357,6 +352,8 @@ struct Session<'a> {
     /// A request whose key is unknown here. It runs when this node has caught up with the cluster.
     awaiting_key: Option<(String, RequestFaults)>,
     has_awaited_key: bool,
+    /// The system time at the start of the time slice, as long as all its requests were commands.
+    slice_began: Option<Stamp>,
     protection: DisconnectProtection,
 }
 
@@ -387,12 +384,7 @@ impl Session<'_> {
             Some(sbe) => Reply::SbeSocket(self.sbe_reply(id, with_limits, sbe)),
             None => {
                 let outbox = PendingResponse::of(&self.outbox);
-                Reply::Socket {
-                    outbox,
-                    id: request_id(id),
-                    with_limits,
-                    logged: self.logged.take(),
-                }
+                Reply::Socket { outbox, id: id.into(), with_limits, logged: self.logged.take() }
             }
         }
     }
@@ -400,7 +392,7 @@ impl Session<'_> {
     fn sbe_reply(&self, id: &str, with_limits: bool, sbe: Sbe) -> SbeReply {
         SbeReply {
             outbox: PendingResponse::of(&self.outbox),
-            id: request_id(id),
+            id: id.into(),
             with_limits,
             sbe,
             logged: self.logged.take(),
@@ -454,11 +446,68 @@ impl Session<'_> {
     }
 
     fn run(&mut self, core: &mut OrderCore, text: &str, received_at: Instant) {
+        if self.run_usual_order(core, text, received_at).is_none() {
+            self.run_any(core, text, received_at);
+        }
+    }
+
+    /// Returns `None` if the request must take the general path.
+    fn run_usual_order(
+        &mut self,
+        core: &mut OrderCore,
+        text: &str,
+        received_at: Instant,
+    ) -> Option<()> {
+        let handler = self.api.usual_orders?;
+        let (caller, _) = self.logged_on.as_ref()?;
+        // The request log keeps the parameters as text.
+        if core.state.shared.request_log.is_some() {
+            return None;
+        }
+        let mut order = UsualOrder::default();
+        order.read(text)?;
+        let method = order.method?;
+        let id = checked_id(order.id).ok()?;
+        let with_limits = order.with_limits.unwrap_or(self.connect_params.return_rate_limits);
+        self.sbe = self.sbe.map(|sbe| sbe.for_method(Some(method), &Params::default()));
+        let mut call = UsualCall {
+            caller,
+            peer: self.connect_params.peer,
+            unit: self.connect_params.unit,
+            now: self.slice_began.unwrap_or_else(|| core.state.now()),
+            received_at: received_at.into_std(),
+            reply: &mut || self.reply(id, with_limits),
+        };
+        let account = caller.account;
+        let Err(response) = handler(core, &order, &mut call)? else {
+            self.record_validity(None);
+            if self.protection.covers_all() {
+                self.protection.sent(account);
+            }
+            return Some(());
+        };
+        if let (Ok(Frame { params: Ok(params), .. }), Err(error)) =
+            (parse_frame(text), &response.result)
+        {
+            console::record_rejection(
+                &core.state,
+                method.label(),
+                &params,
+                (None, Some(account)),
+                error,
+            );
+        }
+        self.respond(id, *response, with_limits);
+        Some(())
+    }
+
+    #[inline(never)]
+    fn run_any(&mut self, core: &mut OrderCore, text: &str, received_at: Instant) {
         let frame = match parse_frame(text) {
             Ok(frame) => frame,
             Err(error) => return self.reject(core, "null", error),
         };
-        let id = match id_of(&frame) {
+        let id = match checked_id(frame.id) {
             Ok(id) => id,
             Err(error) => return self.reject(core, "null", error),
         };
@@ -488,6 +537,8 @@ impl Session<'_> {
             None => session_methods().find(|method| method.name() == Some(name)),
         };
         self.sbe = self.sbe.map(|sbe| sbe.for_method(method, &params));
+        // Other responses may show the time, which must not lie before that of an earlier order.
+        self.slice_began.take_if(|_| !endpoint.is_some_and(Endpoint::is_command));
         if method == Some(Method::MoveClock) {
             return self.move_clock(core, id, &params);
         }
@@ -520,6 +571,7 @@ impl Session<'_> {
                 peer: self.connect_params.peer,
                 is_socket: true,
                 received_at: received_at.into_std(),
+                now: self.slice_began,
             };
             match request.run(core, self.api, || self.reply(id, with_limits)) {
                 Dispatch::Now(response) => {

@@ -33,6 +33,7 @@ pub enum Clocks {
 
 impl Window {
     /// `length` is the text of `recvWindow`, if it was sent.
+    #[inline]
     pub fn new(sent: Stamp, length: Option<&str>) -> Result<Window, ApiError> {
         let default = Ok(WINDOW_DEFAULT_MS as u64 * MILLISECOND_NS);
         Ok(Window { sent, length_ns: length.map_or(default, length_ns)? })
@@ -40,8 +41,14 @@ impl Window {
 
     pub(crate) fn read(params: &Params<'_>) -> Result<Window, ApiError> {
         let sent = params.integer("timestamp")?.ok_or_else(|| ApiError::mandatory("timestamp"))?;
+        Window::of_timestamp(sent, params.get("recvWindow"))
+    }
+
+    /// Like [`Window::new`], for a timestamp in milliseconds or microseconds.
+    #[inline]
+    pub fn of_timestamp(sent: u64, length: Option<&str>) -> Result<Window, ApiError> {
         let unit_ns = if sent < 100_000_000_000_000 { MILLISECOND_NS } else { 1_000 };
-        Window::new(Stamp(sent.saturating_mul(unit_ns)), params.get("recvWindow"))
+        Window::new(Stamp(sent.saturating_mul(unit_ns)), length)
     }
 
     /// Checks the window, and returns the deadline of the request's command. In a recorded market hours may pass
@@ -76,6 +83,7 @@ impl Window {
     }
 
     /// Returns the end of the window, if `now` is inside it.
+    #[inline]
     pub(crate) fn check(self, now: Stamp) -> Result<Stamp, ApiError> {
         if self.sent.0 >= now.0.saturating_add(AHEAD_MAX_NS) {
             let text = "Timestamp for this request was 1000ms ahead of the server's time.";

@@ -78,7 +78,7 @@ fn send_each(
                 let summary = RequestSummary::of(request.name, &command);
                 let unit = request.call.unit;
                 let pending = PendingAction { slot, build_result, summary, account, unit };
-                if let Err((why, pending)) = core.send(command, sender, pending) {
+                if let Err((why, pending)) = core.send(command, sender, Box::new(pending)) {
                     pending.slot.fill(Err(why.into()), None);
                 }
             }

@@ -36,5 +36,5 @@ pub use routes::{has_path, routes};
 pub fn register(gateway: &Arc<Gateway>) -> Arc<Api> {
     let users = streams::FuturesUserStreams::default();
     let streams = StreamServer::register(gateway, &streams::DIALECT, users);
-    Api::register(&FUTURES, streams, Vec::new())
+    Api::register(&FUTURES, streams, Vec::new(), None)
 }

@@ -3,6 +3,7 @@
 
 mod lists;
 
+pub use binance_api::usual_order::ResponseKind;
 pub use lists::ListStatus;
 pub(crate) use lists::{amended_list, list_status, order_list};
 
@@ -29,14 +30,6 @@ fn list_field(json: &mut Json, name: &str, list: OrderListId) {
 
 /// The only `pegOffsetType`.
 pub(crate) const PRICE_LEVEL: &str = "PRICE_LEVEL";
-
-/// `newOrderRespType`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ResponseKind {
-    Ack,
-    Result,
-    Full,
-}
 
 /// Why an order expired (user-data-stream.md, "Order Expiry Reason").
 pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
@@ -309,6 +302,7 @@ impl Execution<'_> {
 }
 
 /// `executionReport`.
+#[inline(never)]
 pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol) {
     let Execution { order, stamp, .. } = *report;
     let fill = report.fill.map(|it| &it.fill);
@@ -430,6 +424,7 @@ pub(crate) const fn group_of(prevention: &MatchPrevented) -> i64 {
 }
 
 /// `outboundAccountPosition` over some of an account's assets.
+#[inline(never)]
 pub(crate) fn account_position(
     json: &mut Json,
     stamp: Stamp,
@@ -440,13 +435,13 @@ pub(crate) fn account_position(
     json.time_field("E", stamp);
     json.time_field("u", updated);
     json.array_field("B", |json| {
-        for BalanceFacts { asset, balance } in balances {
+        balances.for_each(|BalanceFacts { asset, balance }| {
             json.object(|json| {
                 json.inline_field("a", &asset);
                 json.decimal_field("f", balance.free);
                 json.decimal_field("l", balance.locked);
             });
-        }
+        });
     });
 }
 

@@ -29,6 +29,7 @@ mod socket_subscriptions;
 mod testing;
 mod trading;
 mod users;
+mod usual_orders;
 
 use std::sync::Arc;
 
@@ -57,5 +58,5 @@ pub fn register(gateway: &Arc<Gateway>) -> Arc<Api> {
         core.latency_publishers.add(of_thread.clone());
         subscriptions.push(of_thread);
     }
-    Api::register(&SPOT, streams, subscriptions)
+    Api::register(&SPOT, streams, subscriptions, Some(usual_orders::send))
 }

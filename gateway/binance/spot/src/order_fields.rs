@@ -99,7 +99,8 @@ impl ParamNames {
 
 impl NewOrderFields {
     /// Reads the parameters of a single order.
-    #[inline]
+    // Inlined, so that each name is a literal and the fields are never stored.
+    #[inline(always)]
     pub fn of_params(params: &Params<'_>) -> NewOrderFields {
         NewOrderFields {
             side: word(params, "side", side),
@@ -111,7 +112,7 @@ impl NewOrderFields {
     }
 
     /// Reads the parameters that each order of a list has under a name of its own, and the self-trade prevention.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn with_names(params: &Params<'_>, names: &ParamNames) -> NewOrderFields {
         NewOrderFields {
             side: None,

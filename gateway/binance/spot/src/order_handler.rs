@@ -1,11 +1,13 @@
 //! The handler of requests that send one command: it sends the command, and responds once that is executed.
 
 use std::any::Any;
+use std::time::Instant;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::{LimitScope, RateLimitUsage};
 use gateway_core::state::{ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest};
+use protocol::Command;
 
 use crate::expect::CommandResult;
 use crate::responses::{ResponseBuilder, sbe_result};
@@ -32,15 +34,29 @@ impl OrderHandler {
 impl CommandHandler for OrderHandler {
     fn send(&self, core: &mut OrderCore, request: CommandRequest<'_>) -> Result<(), ApiError> {
         let CommandRequest { call, name, client, received_at, used, reply } = request;
-        let built = self.build(&core.state, call)?;
-        let (command, sent) =
-            SentCommand::build(core, name, built, call.account()?, call.now, client, used)?;
-        let sender = sent.sender(received_at);
-        let pending = PendingOrderRequest { reply: reply(), unit: call.unit, sent };
-        if let Err((why, pending)) = core.send(command, sender, pending) {
-            pending.reply.send(ApiResponse { result: Err(why.into()), used: *used });
-        }
+        let (mut command, expect) = self.build(&core.state, call)?;
+        let built = (&mut command, expect);
+        let sent = SentCommand::build(core, name, built, call.account()?, call.now, client, used)?;
+        send_command(core, command, sent, reply(), call.unit, received_at, used);
         Ok(())
+    }
+}
+
+/// Sends a request's command. If that fails, it responds at once, and shows `used`.
+#[inline(always)]
+pub(crate) fn send_command(
+    core: &mut OrderCore,
+    command: Command,
+    sent: SentCommand,
+    reply: Reply,
+    unit: TimeUnit,
+    received_at: Instant,
+    used: &RateLimitUsage,
+) {
+    let sender = sent.sender(received_at);
+    let pending = Box::new(PendingOrderRequest { reply, unit, sent });
+    if let Err((why, pending)) = core.send(command, sender, pending) {
+        pending.reply.send(ApiResponse { result: Err(why.into()), used: *used });
     }
 }
 
@@ -62,7 +78,7 @@ impl PendingRequest for PendingOrderRequest {
         let in_sbe = if self.reply.is_sbe() { sbe_result(&facts, expect) } else { None };
         let mut json = state.scratch.borrow_mut();
         let error = if in_sbe.is_none() { facts.write(expect, &mut json).err() } else { None };
-        self.sent.record(executed, error.as_ref(), state);
+        self.sent.record(&executed, error.as_ref(), state);
         let mut used = RateLimitUsage::NOTHING;
         if self.reply.shows_limits() {
             let limits = shared.limits();
@@ -76,18 +92,19 @@ impl PendingRequest for PendingOrderRequest {
                 used.weights = limits.weights_used(LimitScope::Spot, client, now);
             }
         }
-        match (self.reply, in_sbe, error) {
-            (Reply::SbeSocket(reply), Some(result), _) => {
-                reply.send_encoded(&result, &used, measured)
+        if let Some(error) = error {
+            return self.reply.send_measured(ApiResponse { result: Err(error), used }, measured);
+        }
+        let Some(result) = in_sbe else {
+            return self.reply.send_result(json.bytes(), &used, measured);
+        };
+        match self.reply {
+            Reply::SbeSocket(reply) => reply.send_encoded(&result, &used, measured),
+            // The client may have disconnected.
+            Reply::Rest { sender, .. } => {
+                _ = sender.send((RestResponse::Sbe(result, used), measured))
             }
-            (Reply::Rest { sender, .. }, Some(result), _) => {
-                // The client may have disconnected.
-                drop(sender.send((RestResponse::Sbe(result, used), measured)));
-            }
-            (reply, _, Some(error)) => {
-                reply.send_measured(ApiResponse { result: Err(error), used }, measured)
-            }
-            (reply, ..) => reply.send_result(json.bytes(), &used, measured),
+            Reply::Socket { .. } => unreachable!("only a reply in SBE gets a result in SBE"),
         }
     }
 

@@ -30,27 +30,27 @@ pub(crate) struct SentCommand {
 impl SentCommand {
     /// Reserves the command's orders in the account's unfilled order count, so it must be sent. `client` is
     /// `None` for an unlimited key.
-    // Inlined, because the command and the result are large, and each call would copy them.
+    // Inlined, because the result is large, and a call would copy it.
     #[inline(always)]
     pub(crate) fn build(
         core: &OrderCore,
         method: &'static str,
-        (mut command, mut expect): (Command, Expect),
+        (command, mut expect): (&mut Command, Expect),
         account: AccountId,
         since: Stamp,
         client: Option<ClientId>,
         used: &mut RateLimitUsage,
-    ) -> Result<(Command, SentCommand), ApiError> {
+    ) -> Result<SentCommand, ApiError> {
         let orders = expect.orders_placed();
         let reserved =
             (orders > 0 && client.is_some()).then(|| core.reserve_orders(account, orders, since));
         if let Some(Err(rejected)) = reserved {
             used.orders = core.state.shared.limits().order_counts(LimitScope::Spot, account, since);
-            (command, expect) = over_the_limit(&command, &expect, rejected.into())?;
+            (*command, expect) = over_the_limit(command, &expect, rejected.into())?;
         }
-        let summary = RequestSummary::of(method, &command);
+        let summary = RequestSummary::of(method, command);
         let reservation = reserved.and_then(Result::ok);
-        Ok((command, SentCommand { reservation, expect, summary, account, client, since }))
+        Ok(SentCommand { reservation, expect, summary, account, client, since })
     }
 
     pub(crate) const fn sender(&self, received_at: Instant) -> CommandSender {
@@ -59,16 +59,17 @@ impl SentCommand {
     }
 
     /// Records the result. `error` is that of the response, if the request failed.
+    #[inline]
     pub(crate) fn record(
         &self,
-        executed: ExecutedCommand<'_>,
+        executed: &ExecutedCommand<'_>,
         error: Option<&ApiError>,
         state: &OrderState,
     ) {
         let (events, now) = (executed.events, executed.command.stamp);
         let SentCommand { ref expect, ref summary, account, ref client, since, .. } = *self;
         if let Some(error) = error {
-            record_failed_command(summary, account, &executed, error, state);
+            record_failed_command(summary, account, executed, error, state);
         }
 
         if expect.is_not_attempted(events) {

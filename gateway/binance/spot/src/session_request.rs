@@ -92,7 +92,8 @@ impl SessionRequest<'_> {
     ) -> Result<CommandId, ApiError> {
         let (command, sent) = self.prepare(core)?;
         let sender = CommandSender { numbers: self.numbers, ..sent.sender(self.received_at) };
-        core.send(command, sender, Pending { sent, responder }).map_err(|(why, _)| why.into())
+        core.send(command, sender, Box::new(Pending { sent, responder }))
+            .map_err(|(why, _)| why.into())
     }
 
     fn prepare(&self, core: &mut OrderCore) -> Result<(Command, SentCommand), ApiError> {
@@ -115,7 +116,7 @@ impl SessionRequest<'_> {
             return Err(ApiError::new(-1020, "This operation is not supported."));
         };
         let (now, key) = (core.state.now(), session_key(&core.state, caller)?);
-        permitted(key, endpoint.security)?;
+        permitted(key.permissions, endpoint.security)?;
         let client = limited_client(key, self.peer, caller);
         if let Some(client) = client.as_ref().filter(|_| self.has_weight) {
             core.state.shared.limits().charge(
@@ -138,11 +139,11 @@ impl SessionRequest<'_> {
             is_socket: false,
         };
         let mut used = RateLimitUsage::NOTHING;
-        let command = handler.build(&core.state, &call).and_then(self.check)?;
-        let (command, mut sent) = SentCommand::build(
+        let (mut command, expect) = handler.build(&core.state, &call).and_then(self.check)?;
+        let mut sent = SentCommand::build(
             core,
             endpoint.name(),
-            command,
+            (&mut command, expect),
             call.account()?,
             now,
             client,
@@ -180,26 +181,26 @@ impl TypedRequest<'_> {
         }
         let now = core.state.now();
         let key = session_key(&core.state, caller).ok()?;
-        permitted(key, Security::Trade).ok()?;
+        permitted(key.permissions, Security::Trade).ok()?;
         let client = limited_client(key, peer, caller);
         let envelope =
             Envelope { deadline: timing.deadline(core, now).ok()?, ..Envelope::INTERNAL };
         let instrument = core.state.market.by_symbol(symbol)?;
         let owner = OrderOwner { state: &core.state, account: caller.account, instrument };
-        let (method, command) = fields.validate(owner, envelope)?;
+        let (method, (mut command, expect)) = fields.validate(owner, envelope)?;
         let mut used = RateLimitUsage::NOTHING;
         let built = SentCommand::build(
             core,
             method.name()?,
-            command,
+            (&mut command, expect),
             caller.account,
             now,
             client,
             &mut used,
         );
-        let (command, mut sent) = built.ok()?;
+        let mut sent = built.ok()?;
         sent.client = None;
-        core.send(command, sent.sender(received_at), Pending { sent, responder }).ok()
+        core.send(command, sent.sender(received_at), Box::new(Pending { sent, responder })).ok()
     }
 }
 
@@ -262,7 +263,7 @@ struct Pending<R> {
 impl<R: Responder> PendingRequest for Pending<R> {
     fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, state: &OrderState) {
         let errors = CommandErrors::of(&self.sent.expect, executed.events);
-        self.sent.record(executed, errors.first(), state);
+        self.sent.record(&executed, errors.first(), state);
         self.responder.executed(executed, &errors, state);
     }
 

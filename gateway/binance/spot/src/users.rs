@@ -17,6 +17,7 @@ use gateway_core::latency::{LatencyStats, report};
 use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::Market;
 use protocol::command::key_permission;
+use protocol::event::BalanceChanged;
 use protocol::{
     AccountId, Amount, ApiKey, AssetId, Event, InstrumentId, Sequence, Stamp, TransferDirection,
 };
@@ -79,6 +80,12 @@ impl Listener {
                         .outbox
                         .push_framed(false, None, |out| sbe.push_event(out, event, Some(*id)));
                 }
+                // Nearly every connection has only one subscription.
+                if *id == 0 {
+                    return self.outbox.push_framed(false, None, |out| {
+                        push_text(out, &[b"{\"subscriptionId\":0,\"event\":", event, b"}"]);
+                    });
+                }
                 let mut digits = itoa::Buffer::new();
                 let id = digits.format(*id).as_bytes();
                 self.outbox.push_framed(false, None, |out| {
@@ -110,7 +117,7 @@ pub(crate) struct Users {
     listeners: FxHashMap<AccountId, Vec<Listener>>,
     /// A buffer that is reused for each event.
     scratch: RefCell<Json>,
-    reporter: Reporter,
+    reporter: RefCell<Reporter>,
     /// Balances that the current command changed, for accounts that have listeners.
     touched: Vec<(AccountId, AssetId)>,
     /// The changed assets of one account; a reused buffer.
@@ -273,47 +280,46 @@ impl Users {
         });
     }
 
-    /// Sends an event to each listener of the account whose filter accepts it. It is encoded once per time
-    /// unit.
+    /// Sends an event to each listener of the account whose filter accepts it. Listeners with the same time unit share
+    /// its encoding.
     fn send(&self, account: AccountId, about: EventAttributes<'_>, write: impl Fn(&mut Json)) {
-        self.send_encoded(account, about, write, None);
+        self.send_encoded(account, &about, &write, None);
     }
 
     /// Like `send`. `write_sbe` writes the event for a subscription id directly, so that it is not translated from JSON.
+    #[inline(always)]
     fn send_encoded(
         &self,
         account: AccountId,
-        about: EventAttributes<'_>,
-        write: impl Fn(&mut Json),
+        about: &EventAttributes<'_>,
+        write: &dyn Fn(&mut Json),
         write_sbe: Option<WriteSbe<'_>>,
     ) {
         let Some(listeners) = self.listeners.get(&account) else { return };
-        for unit in [TimeUnit::Millisecond, TimeUnit::Microsecond] {
-            let mut encoded = None;
-            for listener in
-                listeners.iter().filter(|it| it.unit == unit && it.filter.accepts(&about))
-            {
-                if let (&Wrapper::Subscription(id), Some(sbe), Some(write)) =
-                    (&listener.wrap, listener.sbe, write_sbe)
-                {
-                    listener
-                        .outbox
-                        .push_framed(false, None, |out| sbe.push_frame(out, |it| write(it, id)));
-                    continue;
-                }
-                let json = encoded.get_or_insert_with(|| {
-                    let mut json = self.scratch.borrow_mut();
-                    json.reset(unit);
-                    json.object(&write);
-                    json
-                });
-                listener.send(json.bytes());
+        let mut json = self.scratch.borrow_mut();
+        let mut encoded_in = None;
+        for listener in listeners {
+            if !listener.filter.accepts(about) {
+                continue;
             }
+            if let (&Wrapper::Subscription(id), Some(sbe), Some(write)) =
+                (&listener.wrap, listener.sbe, write_sbe)
+            {
+                let frame = |out: &mut Vec<u8>| sbe.push_frame(out, |writer| write(writer, id));
+                listener.outbox.push_framed(false, None, frame);
+                continue;
+            }
+            if encoded_in.replace(listener.unit) != Some(listener.unit) {
+                json.reset(listener.unit);
+                json.object(write);
+            }
+            listener.send(json.bytes());
         }
     }
 
     /// Publishes an event of the command `sequence` to the affected accounts. The views have already applied
     /// it.
+    #[inline]
     pub(crate) fn apply(
         &mut self,
         event: &Event,
@@ -321,24 +327,38 @@ impl Users {
         accounts: &Accounts,
         market: &Market,
     ) {
-        if self.is_idle() {
-            return;
+        match event {
+            // The most frequent event causes no report.
+            Event::BalanceChanged(changed) => self.touch_asset(changed, market),
+            _ if self.is_idle() => {}
+            _ => self.report(event, (sequence, stamp), accounts, market),
         }
-        // The most frequent event causes no report.
-        if !matches!(event, Event::BalanceChanged(_)) {
-            let mut reporter = self.reporter;
-            reporter.apply(
-                event,
-                (sequence, stamp),
-                accounts,
-                market,
-                &mut |report| match report {
-                    Report::Execution(execution) => self.publish_execution(execution, market),
-                    Report::List(list, status) => self.publish_list(list, status, stamp, market),
-                },
-            );
-            self.reporter = reporter;
+    }
+
+    #[inline]
+    fn touch_asset(&mut self, changed: &BalanceChanged, market: &Market) {
+        let balance = (changed.account, changed.asset);
+        if !self.touched.iter().rev().take(4).any(|known| *known == balance)
+            && self.listeners.contains_key(&changed.account)
+            && market.is_spot_asset(changed.asset)
+        {
+            self.touched.push(balance);
         }
+    }
+
+    #[inline(never)]
+    fn report(
+        &mut self,
+        event: &Event,
+        (sequence, stamp): (Sequence, Stamp),
+        accounts: &Accounts,
+        market: &Market,
+    ) {
+        let publish = &mut |report: Report<'_>| match report {
+            Report::Execution(execution) => self.publish_execution(execution, market),
+            Report::List(list, status) => self.publish_list(list, status, stamp, market),
+        };
+        self.reporter.borrow_mut().apply(event, (sequence, stamp), accounts, market, publish);
         match event {
             Event::OrderAccepted(it) => {
                 self.touch(it.request.account, it.request.instrument, market);
@@ -351,18 +371,6 @@ impl Users {
             Event::OrderAmended(it) => self.touch(it.account, it.instrument, market),
             Event::OrderReplaced(it) => self.touch(it.account, it.instrument, market),
             Event::OrderClosed(it) => self.touch(it.account, it.instrument, market),
-            Event::BalanceChanged(it)
-                if !self
-                    .touched
-                    .iter()
-                    .rev()
-                    .take(4)
-                    .any(|known| *known == (it.account, it.asset))
-                    && self.listeners.contains_key(&it.account)
-                    && market.is_spot_asset(it.asset) =>
-            {
-                self.touched.push((it.account, it.asset));
-            }
             Event::TransferExecuted(it) => {
                 let delta = match it.direction {
                     TransferDirection::Deposit => it.amount,
@@ -421,7 +429,7 @@ impl Users {
         let write = |json: &mut Json| executions::execution(json, execution, symbol);
         let write_sbe =
             |writer: &mut Writer<'_>, id| sbe_orders::execution(writer, execution, symbol, id);
-        self.send_encoded(order.account, about, write, Some(&write_sbe));
+        self.send_encoded(order.account, &about, &write, Some(&write_sbe));
     }
 
     fn publish_list(&self, list: &OrderList, status: ListStatus, stamp: Stamp, market: &Market) {
@@ -442,19 +450,28 @@ impl Users {
         }
         if let Some(instrument) = market.instrument(instrument) {
             let (base, quote) = (instrument.base, instrument.quote);
-            self.touched.extend([(account, base.min(quote)), (account, base.max(quote))]);
+            self.touched
+                .extend_from_slice(&[(account, base.min(quote)), (account, base.max(quote))]);
         }
     }
 
     /// Sends one balance message per account. Called when the command's balances are final.
+    #[inline]
     pub(crate) fn settle(&mut self, stamp: Stamp, accounts: &Accounts, market: &Market) {
-        if self.touched.is_empty() {
-            return;
+        if !self.touched.is_empty() {
+            self.publish_balances(stamp, accounts, market);
         }
+    }
+
+    #[inline(never)]
+    fn publish_balances(&mut self, stamp: Stamp, accounts: &Accounts, market: &Market) {
         let mut touched = std::mem::take(&mut self.touched);
         let mut assets = std::mem::take(&mut self.assets);
-        touched.sort_unstable();
-        touched.dedup();
+        // Without a trade they are in order already.
+        if !touched.is_sorted_by(|first, second| first < second) {
+            touched.sort_unstable();
+            touched.dedup();
+        }
         for of_account in touched.chunk_by(|a, b| a.0 == b.0) {
             let Some(account) = of_account.first().and_then(|it| accounts.account(it.0)) else {
                 continue;
@@ -472,7 +489,7 @@ impl Users {
                 let balances = assets.iter().map(balance);
                 sbe_orders::account_position(writer, (stamp, updated), balances, id);
             };
-            self.send_encoded(account.id, about, write, Some(&write_sbe));
+            self.send_encoded(account.id, &about, &write, Some(&write_sbe));
         }
         touched.clear();
         (self.touched, self.assets) = (touched, assets);

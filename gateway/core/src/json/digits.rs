@@ -7,17 +7,35 @@ use protocol::SCALE;
 pub(super) const DIGITS: usize = 8;
 
 /// A buffer for the longest value, including the overrun of its last eight-byte write.
-type Buffer = [u8; 32];
+pub(super) type Buffer = [u8; 32];
 
 const ASCII_ZEROS: u64 = 0x3030_3030_3030_3030;
 
-/// Writes units of 10^-8 as a quoted decimal.
-#[inline(never)]
+/// The four digits of each number below 10,000, the first in the lowest byte.
+static FOUR_DIGITS: [u32; 10_000] = {
+    let mut table = [0; 10_000];
+    let mut number = 0;
+    while number < 10_000 {
+        let digits = [number / 1_000, number / 100 % 10, number / 10 % 10, number % 10];
+        table[number as usize] =
+            ASCII_ZEROS as u32 | digits[0] | digits[1] << 8 | digits[2] << 16 | digits[3] << 24;
+        number += 1;
+    }
+    table
+};
+
+/// Writes units of 10^-8 as a quoted decimal. About half of those in a report are zero.
+#[inline(always)]
 pub(super) fn quoted_decimal(units: u64, out: &mut Buffer) -> usize {
     if units == 0 {
         out[..16].copy_from_slice(b"\"0.00000000\",   ");
         return 13;
     }
+    quoted_digits(units, out)
+}
+
+#[inline(never)]
+fn quoted_digits(units: u64, out: &mut Buffer) -> usize {
     out[0] = b'"';
     let point = integer(units / SCALE, out, 1);
     out[point] = b'.';
@@ -39,14 +57,6 @@ pub(super) fn number(number: u64, out: &mut Buffer) -> usize {
     end + 1
 }
 
-/// Formats a number of 13 digits in registers. Reading the digits back from memory would stall on their
-/// stores.
-#[inline]
-pub(super) const fn thirteen(number: u64) -> [u64; 2] {
-    let (first, last) = (eight_digits(number / SCALE), eight_digits(number % SCALE));
-    [first >> 24 | last << 40, last >> 24 | (b',' as u64) << 40]
-}
-
 /// Returns units of 10^-`places` as a quoted decimal, without a comma.
 pub(super) fn any_quoted_decimal(is_negative: bool, units: u128, places: usize) -> String {
     let mut room = itoa::Buffer::new();
@@ -64,13 +74,24 @@ pub(super) fn any_quoted_decimal(is_negative: bool, units: u128, places: usize) 
 /// Writes a number below 10^16 at `at`, and returns where it ends.
 #[inline(always)]
 fn integer(number: u64, out: &mut Buffer, at: usize) -> usize {
-    let is_long = number >= SCALE;
-    let digits = eight_digits(if is_long { number / SCALE } else { number });
-    // The last digit is always kept.
-    let zeros = ((digits ^ ASCII_ZEROS) | (1 << 56)).trailing_zeros() as usize / 8;
+    if number < SCALE {
+        return short_integer(number, out, at);
+    }
+    let end = short_integer(number / SCALE, out, at);
+    eight(number % SCALE, out, end)
+}
+
+/// Like `integer`, for a number below 10^8.
+#[inline(always)]
+fn short_integer(number: u64, out: &mut Buffer, at: usize) -> usize {
+    if number < 10 {
+        out[at] = b'0' + number as u8;
+        return at + 1;
+    }
+    let digits = eight_digits(number);
+    let zeros = (digits ^ ASCII_ZEROS).trailing_zeros() as usize / 8 % 8;
     out[at..at + 8].copy_from_slice(&(digits >> (8 * zeros)).to_le_bytes());
-    let end = at + 8 - zeros;
-    if is_long { eight(number % SCALE, out, end) } else { end }
+    at + 8 - zeros
 }
 
 /// Like `integer`, with leading zeros, for a number below 10^8.
@@ -80,14 +101,9 @@ fn eight(number: u64, out: &mut Buffer, at: usize) -> usize {
     at + 8
 }
 
-/// Returns the eight digits of a number below 10^8, the first in the lowest byte. Halves, pairs and digits
-/// are each divided in parallel within one word.
+/// Returns the eight digits of a number below 10^8, the first in the lowest byte.
 #[inline(always)]
-const fn eight_digits(number: u64) -> u64 {
-    let halves = (number / 10_000) | ((number % 10_000) << 32);
-    let hundreds = ((halves * 10_486) >> 20) & 0x0000_007f_0000_007f;
-    let pairs = hundreds | ((halves - hundreds * 100) << 16);
-    let tens = ((pairs * 103) >> 10) & 0x000f_000f_000f_000f;
-    let digits = tens | ((pairs - tens * 10) << 8);
-    digits | ASCII_ZEROS
+fn eight_digits(number: u64) -> u64 {
+    let four = |number: u32| u64::from(FOUR_DIGITS[number as usize]);
+    four(number as u32 / 10_000) | four(number as u32 % 10_000) << 32
 }

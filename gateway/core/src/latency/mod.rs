@@ -34,9 +34,9 @@ use windows::Windows;
 /// The maximum number of samples that wait to be aggregated. Further ones are dropped, and their number is
 /// reported.
 const SAMPLES_MAX: usize = 1 << 18;
-/// Above this many requests in a period, which is 100,000 a second, only some requests of the next period are timed.
-/// Timing all of them would take a twentieth of the CPU that such a peak needs.
-const PERIOD_REQUESTS_MAX: u64 = 10_000;
+/// Above this many requests in a period, which is 20,000 a second, only some requests of the next period are timed.
+/// Timing one adds a tenth to its work, and a thousand samples a second give the same percentiles.
+const PERIOD_REQUESTS_MAX: u64 = 2_000;
 const PERIOD_NS: u64 = SECOND_NS / 10;
 /// One of this many requests is then timed. It is prime, so that it fits no rotation of connections.
 const TIMED_ONE_IN: u64 = 17;
@@ -68,11 +68,20 @@ pub struct Latency {
 #[derive(Default)]
 struct Samples {
     /// Commands in the order of their sending.
-    sent: Vec<(u64, AccountId)>,
+    sent: Vec<SentTogether>,
     written: Vec<RequestTiming>,
     /// The number of samples of both kinds that were dropped, and of requests that were not timed.
     left_out: u64,
     rate: RequestRate,
+}
+
+/// The commands that one account has sent at the same moment.
+struct SentTogether {
+    moment: Instant,
+    /// The moment in nanoseconds since the start.
+    at: u64,
+    account: AccountId,
+    commands: u32,
 }
 
 /// The requests of the current period, and whether the last one had too many.
@@ -177,7 +186,7 @@ impl Latency {
 
     // On the order path.
 
-    /// Whether only some requests are timed. [`Latency::sent`] then ignores `parsed`, and reads the clock itself.
+    /// Whether only some requests are timed. [`Latency::sent`] then needs no exact `parsed`, and reads the clock itself.
     #[inline]
     pub fn is_peak(&self) -> bool {
         self.is_peak.load(Ordering::Relaxed)
@@ -205,27 +214,39 @@ impl Latency {
         parsed: Instant,
     ) -> Option<TraceStart> {
         self.zero?;
-        let parsed = self.at(parsed);
         let mut samples = lock(&self.samples);
+        let parsed = match samples.sent.last_mut() {
+            Some(last) if last.moment == parsed && last.account == account => {
+                last.commands += 1;
+                last.at
+            }
+            _ => self.add_sent(&mut samples, account, parsed),
+        };
         let was_peak = samples.rate.is_peak;
         let is_timed = samples.rate.count(parsed);
         if samples.rate.is_peak != was_peak {
             self.is_peak.store(!was_peak, Ordering::Relaxed);
         }
-        let sent = if is_timed { self.now() } else { parsed };
-        let parsed = if was_peak { sent } else { parsed };
-        if samples.sent.len() < SAMPLES_MAX {
-            samples.sent.push((sent, account));
-        } else {
-            samples.left_out += 1;
-        }
         if !is_timed {
             samples.left_out += 1;
             return None;
         }
+        let sent = self.now();
+        let parsed = if was_peak { sent } else { parsed };
         let received = self.at(received_at);
         let since = |time: u64| Span::of(time.saturating_sub(received));
         Some(TraceStart { received, parsed: since(parsed), queued: since(sent) })
+    }
+
+    /// Returns the moment in nanoseconds since the start.
+    fn add_sent(&self, samples: &mut Samples, account: AccountId, moment: Instant) -> u64 {
+        let at = self.at(moment);
+        if samples.sent.len() < SAMPLES_MAX {
+            samples.sent.push(SentTogether { moment, at, account, commands: 1 });
+        } else {
+            samples.left_out += 1;
+        }
+        at
     }
 
     /// Records that the responses to these requests were written.
@@ -307,10 +328,10 @@ impl Aggregates {
     fn aggregate(&mut self, node: Option<&NodeTimes>) -> bool {
         let mut taken = std::mem::take(&mut self.taken);
         let has_some = !taken.sent.is_empty() || !taken.written.is_empty();
-        for (at, account) in taken.sent.drain(..) {
-            self.all.sent(at);
+        for SentTogether { at, account, commands, .. } in taken.sent.drain(..) {
+            self.all.sent(at, commands);
             if let Some(windows) = self.of(account, at / SECOND_NS) {
-                windows.sent(at);
+                windows.sent(at, commands);
             }
         }
         for measured in taken.written.drain(..) {
@@ -411,7 +432,7 @@ mod tests {
         let mut aggregates = Aggregates::default();
         let account = |number: usize| AccountId(number as u32 + 1);
         for number in 0..ACCOUNTS_MAX {
-            aggregates.of(account(number), 5).unwrap().sent(5 * SECOND_NS);
+            aggregates.of(account(number), 5).unwrap().sent(5 * SECOND_NS, 1);
         }
         assert!(aggregates.of(account(ACCOUNTS_MAX), 6).is_none());
         assert!(aggregates.of(account(0), 6).is_some());

@@ -147,9 +147,9 @@ impl Windows {
         }
     }
 
-    /// Records the newest command that was sent.
-    pub(super) fn sent(&mut self, at: u64) {
-        let bursts = self.burst_counter.add(at);
+    /// Records the newest commands that were sent.
+    pub(super) fn sent(&mut self, at: u64, commands: u32) {
+        let bursts = self.burst_counter.add(at, commands);
         if let Some(second) = self.second(at) {
             greatest(&mut second.bursts, &bursts);
         }
@@ -265,7 +265,7 @@ mod tests {
     fn each_window_shows_complete_seconds_up_to_now() {
         let mut windows = Windows::new(2);
         for second in 0..100 {
-            windows.sent(second * SECOND_NS);
+            windows.sent(second * SECOND_NS, 1);
             windows.add(&trace(second * SECOND_NS, (second + 1) * 16_000));
         }
         let counts = |windows: &Windows, now: u64| -> Vec<u64> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use protocol::event::CommandBegan;
+use protocol::synthetic::SourceTraded;
 use protocol::{Event, Stamp};
 
 use super::views::Views;
@@ -115,31 +116,42 @@ impl<S: 'static> ActiveApis<'_, S> {
 }
 
 /// Applies an event to the views, then publishes it to every API.
-#[inline]
+#[inline(always)]
 pub fn publish_event(
     views: &mut Views,
     apis: &mut ActiveApis<'_>,
     event: &Event,
     command: &CommandBegan,
 ) {
-    if let Event::CommandBegan(began) = event {
-        apis.end_command(views);
-        apis.each().for_each(|api| api.began(began, views));
-        return views.apply(event, command);
-    }
-    if let Event::SourceTraded(traded) = event {
-        for (stamp, trade) in traded.each() {
-            let command = &CommandBegan { stamp, ..*command };
-            apis.each().for_each(|api| api.trade_began(trade.instrument, command, views));
-            views.latest_trade = views.latest_trade.max(stamp);
-            publish_event(views, apis, &trade.into(), command);
+    match event {
+        Event::CommandBegan(began) => {
+            apis.end_command(views);
+            apis.each().for_each(|api| api.began(began, views));
+            views.apply(event, command);
         }
-        return;
+        Event::SourceTraded(traded) => publish_source_trades(views, apis, traded, command),
+        _ => {
+            views.apply(event, command);
+            apis.each().for_each(|api| api.apply(event, command, views));
+            if matches!(event, Event::CommandAnswered(_)) {
+                // The command's result is published as a unit.
+                apis.settle(views);
+            }
+        }
     }
-    views.apply(event, command);
-    apis.each().for_each(|api| api.apply(event, command, views));
-    if matches!(event, Event::CommandAnswered(_)) {
-        // The command's result is published as a unit.
-        apis.settle(views);
+}
+
+#[inline(never)]
+fn publish_source_trades(
+    views: &mut Views,
+    apis: &mut ActiveApis<'_>,
+    traded: &SourceTraded,
+    command: &CommandBegan,
+) {
+    for (stamp, trade) in traded.each() {
+        let command = &CommandBegan { stamp, ..*command };
+        apis.each().for_each(|api| api.trade_began(trade.instrument, command, views));
+        views.latest_trade = views.latest_trade.max(stamp);
+        publish_event(views, apis, &trade.into(), command);
     }
 }

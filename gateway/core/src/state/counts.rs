@@ -13,10 +13,13 @@ pub struct Counts {
 }
 
 impl Counts {
-    #[inline]
+    #[inline(always)]
     pub(super) fn apply(&mut self, event: &Event) {
         match event {
-            Event::CommandBegan(began) => *self.commands.entry(began.kind).or_default() += 1,
+            Event::CommandBegan(began) => match self.commands.get_mut(&began.kind) {
+                Some(count) => *count += 1,
+                None => _ = self.commands.insert(began.kind, 1),
+            },
             Event::CommandRefused(rejected) => {
                 *self.rejected.entry(rejected.reason).or_default() += 1;
             }

@@ -117,8 +117,8 @@ impl OrderCore {
         &mut self,
         mut command: Command,
         sender: CommandSender,
-        request: Q,
-    ) -> Result<RequestId, (Failure, Q)> {
+        request: Box<Q>,
+    ) -> Result<RequestId, (Failure, Box<Q>)> {
         let CommandSender { account, reservation, numbers, received_at } = sender;
         let mut ids = self.state.shared.request_ids.lock();
         let id = reservation.unwrap_or_else(|| ids.take());
@@ -136,13 +136,13 @@ impl OrderCore {
         }
         let trace_start =
             received_at.and_then(|it| self.state.shared.latency.sent(account, it, since));
-        let (has_reservation, request) = (reservation.is_some(), Box::new(request));
+        let has_reservation = reservation.is_some();
         let entry = PendingEntry { account, id, has_reservation, since, trace_start, request };
         self.pending.insert(entry, numbers.map(|(session, number)| (session, number, kind)));
         Ok(id)
     }
 
-    #[inline]
+    #[inline(always)]
     fn push(&mut self, command: Command, is_too_many: bool) -> Result<(), Failure> {
         let OrderState { ref shared, keys_changed: sequence, rules_version, .. } = self.state;
         let SharedState { host, .. } = shared.as_ref();
@@ -355,8 +355,10 @@ impl EventPass<'_> {
         match event {
             Event::BookChanged(_) => return,
             Event::CommandBegan(_) => return self.begin(event, command),
-            Event::BalanceChanged(_) | Event::Trade(_) => {}
-            _ if *self.awaits_result => self.result_events.push(event.clone()),
+            Event::BalanceChanged(_) | Event::Trade(_) | Event::CommandAnswered(_) => {}
+            _ if *self.awaits_result => {
+                self.result_events.extend_from_slice(std::slice::from_ref(event))
+            }
             _ => {}
         }
         self.state.apply(event, command, *self.awaits_result);

@@ -81,7 +81,7 @@ impl OrderState {
     }
 
     /// Applies one event. `is_own`: this gateway has sent its command.
-    #[inline]
+    #[inline(always)]
     pub fn apply(&mut self, event: &Event, command: &CommandBegan, is_own: bool) {
         match event {
             Event::CommandBegan(began) => {
@@ -92,10 +92,8 @@ impl OrderState {
                 return self.apply_to_limits(event, command, is_own);
             }
             Event::CommandAnswered(_) => return,
-            Event::BalanceChanged(_)
-            | Event::OrderAccepted(_)
-            | Event::OrderFilled(_)
-            | Event::OrderClosed(_) => {}
+            Event::BalanceChanged(_) => return self.accounts.apply(event, command.stamp),
+            Event::OrderAccepted(_) | Event::OrderFilled(_) | Event::OrderClosed(_) => {}
             _ => self.apply_to_venue(event, command),
         }
         if Limits::needs(event, &self.accounts) {

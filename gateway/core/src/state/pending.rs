@@ -21,7 +21,7 @@ pub(super) const NO_REQUEST: Envelope =
 /// A command that was executed.
 #[derive(Clone, Copy)]
 pub struct ExecutedCommand<'a> {
-    /// Its events, without balance changes, trades and book changes.
+    /// Its events, without its beginning and its end, balance changes, trades and book changes.
     pub events: &'a [Event],
     pub command: &'a CommandBegan,
     /// A position of the event log at or after its end, for [`ViewQueue::push`](super::ViewQueue::push).

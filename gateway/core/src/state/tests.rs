@@ -100,7 +100,7 @@ fn place(gateway: &Gateway, thread: usize) -> Option<Receiver<Vec<Event>>> {
     let ((sender, receiver), mut core) = (channel(), gateway.order_threads[thread].lock());
     let reservation = Some(core.reserve_orders(ALICE, 1, NOW).ok()?);
     let alice = CommandSender { reservation, ..CommandSender::of(ALICE) };
-    assert!(core.send(any_command(), alice, ForwardingRequest(sender)).is_ok());
+    assert!(core.send(any_command(), alice, Box::new(ForwardingRequest(sender))).is_ok());
     Some(receiver)
 }
 

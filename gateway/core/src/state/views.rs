@@ -127,26 +127,36 @@ impl Views {
     }
 
     /// Applies one event of a command.
+    #[inline(always)]
     pub fn apply(&mut self, event: &Event, command: &CommandBegan) {
         let stamp = command.stamp;
-        self.counts.apply(event);
-        if command.sequence > self.order_books_loaded_to
-            && let Some(books) = &mut self.order_books
+        if let Some(books) = &mut self.order_books
+            && command.sequence > self.order_books_loaded_to
         {
             books.apply(event);
         }
+        // The most frequent events concern at most one read model each.
         match event {
             Event::CommandBegan(began) => {
+                self.counts.apply(event);
                 self.accounts.apply(event, stamp);
-                return self.began(began);
+                self.began(began);
             }
-            // The most frequent events concern only one read model each.
+            Event::CommandAnswered(_) => {}
             Event::BalanceChanged(_) if command.sequence > self.accounts_loaded_to => {
-                return self.accounts.apply(event, stamp);
+                self.accounts.apply(event, stamp);
             }
             Event::BookChanged(_) if command.sequence > self.market_loaded_to => {
-                return self.market.apply(event, stamp);
+                self.market.apply(event, stamp);
             }
+            _ => self.apply_to_all(event, command),
+        }
+    }
+
+    fn apply_to_all(&mut self, event: &Event, command: &CommandBegan) {
+        let stamp = command.stamp;
+        self.counts.apply(event);
+        match event {
             Event::RateLimitSet(limit) => _ = self.rate_limits.set(limit),
             Event::StateHashed(it) => self.state_hash = (it.sequence, it.state_hash),
 
@@ -177,6 +187,7 @@ impl Views {
         self.controls.apply(event);
     }
 
+    #[inline]
     fn began(&mut self, began: &CommandBegan) {
         self.settle();
         self.sequence = began.sequence;

@@ -165,7 +165,9 @@ impl Queue {
     #[inline]
     fn measure(&mut self, measured: Option<RequestTiming>) {
         let number = self.added + 1;
-        self.measured.extend(measured.map(|measured| (number, measured)));
+        if let Some(measured) = measured {
+            self.measured.push((number, measured));
+        }
     }
 
     #[inline]
@@ -549,8 +551,11 @@ impl PacedQueue for Outbox {
 }
 
 /// Wakes the task if it has something to do.
+#[inline]
 fn wake(queue: MutexGuard<'_, Queue>) {
-    take_waker(queue).into_iter().for_each(Waker::wake);
+    if queue.waker.is_some() {
+        take_waker(queue).into_iter().for_each(Waker::wake);
+    }
 }
 
 /// Unlocks the queue, and returns the waker that the caller must wake.

@@ -89,6 +89,20 @@ impl Connections {
         self.by_account.values().flatten()
     }
 
+    #[inline(never)]
+    fn apply_to_connections(&mut self, event: &Event, views: &Views) {
+        match event {
+            Event::KeyRemoved(removed) => self.key_changed(&removed.key, views),
+            Event::KeyAdded(added) => self.key_changed(&added.key, views),
+            _ => {}
+        }
+        for account in self.store.changed() {
+            if self.changed.last() != Some(&account) {
+                self.changed.push(account);
+            }
+        }
+    }
+
     /// Ends the sessions of a key that was deleted or replaced, or that has lost their permission.
     fn key_changed(&self, name: &ApiKey, views: &Views) {
         let key = views.accounts.keys.get(name);
@@ -124,18 +138,8 @@ impl ClientApi for Connections {
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
         self.store.apply(event, command, &views.accounts, &views.market);
-        if self.by_account.is_empty() && self.market_data.is_empty() {
-            return;
-        }
-        match event {
-            Event::KeyRemoved(it) => self.key_changed(&it.key, views),
-            Event::KeyAdded(it) => self.key_changed(&it.key, views),
-            _ => {}
-        }
-        for account in self.store.changed() {
-            if self.changed.last() != Some(&account) {
-                self.changed.push(account);
-            }
+        if !self.by_account.is_empty() || !self.market_data.is_empty() {
+            self.apply_to_connections(event, views);
         }
     }
 

@@ -209,7 +209,7 @@ fn send_update(
         ),
         _counted: PendingResponse::of(shared.outbox()),
     };
-    core.send(command, sender, pending).is_ok()
+    core.send(command, sender, Box::new(pending)).is_ok()
 }
 
 struct PendingUpdate {

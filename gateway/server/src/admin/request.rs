@@ -166,7 +166,7 @@ pub(crate) fn send(
     let (sender, receiver) = oneshot::channel();
     command.envelope_mut().deadline = core.state.own_deadline();
     let operator = CommandSender::of(AccountId::VENUE);
-    core.send(command, operator, PendingAdminRequest(sender)).map_err(|(why, _)| why)?;
+    core.send(command, operator, Box::new(PendingAdminRequest(sender))).map_err(|(why, _)| why)?;
     Ok(receiver)
 }
 

@@ -1,6 +1,7 @@
 //! Tests with the view thread held back, and one account on several order threads.
 
 mod exchange;
+mod fast_path;
 
 use std::collections::BTreeSet;
 use std::thread;

@@ -21,26 +21,27 @@ pub fn instrument<'c>(market: &'c Market, params: &Params<'_>) -> Result<&'c Ins
 }
 
 /// The id by which a request looks up an existing order or list.
+#[inline(always)]
 pub fn client_order_id(params: &Params<'_>, name: &str) -> Result<Option<ClientOrderId>, ApiError> {
-    checked_id(params, name, accounts::ids::may_exist)
+    params.get(name).map(|text| checked_id(name, text, accounts::ids::may_exist)).transpose()
 }
 
 /// The id that a request gives to an order, a list or a cancel.
+#[inline(always)]
 pub fn new_client_order_id(
     params: &Params<'_>,
     name: &str,
 ) -> Result<Option<ClientOrderId>, ApiError> {
-    checked_id(params, name, accounts::ids::is_allowed)
+    params.get(name).map(|text| checked_id(name, text, accounts::ids::is_allowed)).transpose()
 }
 
 fn checked_id(
-    params: &Params<'_>,
     name: &str,
-    is_legal: impl Fn(&ClientOrderId) -> bool,
-) -> Result<Option<ClientOrderId>, ApiError> {
-    let Some(text) = params.get(name) else { return Ok(None) };
+    text: &str,
+    is_legal: fn(&ClientOrderId) -> bool,
+) -> Result<ClientOrderId, ApiError> {
     match ClientOrderId::new(text) {
-        Ok(id) if is_legal(&id) => Ok(Some(id)),
+        Ok(id) if is_legal(&id) => Ok(id),
         _ => Err(ApiError::illegal(name, CLIENT_ORDER_ID_RANGE)),
     }
 }

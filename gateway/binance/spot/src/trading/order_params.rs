@@ -95,7 +95,7 @@ pub(crate) struct OrderOwner<'a> {
 }
 
 /// Validates a single order, from whichever protocol.
-#[inline]
+#[inline(always)]
 pub(crate) fn validate(
     mut fields: NewOrderFields,
     owner: OrderOwner<'_>,
@@ -120,7 +120,7 @@ pub(crate) fn validate(
 }
 
 /// Validates the fields other than the basics. `names` are for the errors.
-#[inline]
+#[inline(always)]
 fn validate_terms(
     fields: NewOrderFields,
     names: &ParamNames,
@@ -162,7 +162,7 @@ fn validate_terms(
     Ok(ListedOrder { request, terms })
 }
 
-#[inline]
+#[inline(always)]
 fn time_in_force(
     field: Field<TimeInForce>,
     names: &ParamNames,
@@ -176,7 +176,7 @@ fn time_in_force(
 }
 
 /// Returns the limit price. A peg replaces it.
-#[inline]
+#[inline(always)]
 fn price(
     field: Field<Price>,
     has_peg: bool,
@@ -193,7 +193,7 @@ fn price(
 }
 
 /// Returns the stop price and the trailing delta. A contingent order has at least one of them.
-#[inline]
+#[inline(always)]
 fn trigger(
     stop_price: Field<Price>,
     delta: Field<u64>,
@@ -218,7 +218,7 @@ fn trigger(
 }
 
 /// Returns the visible quantity of an iceberg order; 0 means that it is not an iceberg.
-#[inline]
+#[inline(always)]
 fn iceberg(
     field: Field<Quantity>,
     names: &ParamNames,
@@ -233,7 +233,7 @@ fn iceberg(
 }
 
 /// Returns the peg's offset in price levels.
-#[inline]
+#[inline(always)]
 fn peg_level(
     peg: PegPrice,
     offset: Field<()>,
@@ -265,7 +265,7 @@ fn quote_limit_error(names: &ParamNames, basics: OrderBasics) -> ApiError {
     }
 }
 
-#[inline]
+#[inline(always)]
 fn strategy_type(field: Field<u64>, names: &ParamNames) -> Result<u32, ApiError> {
     let Some(kind) = value(field)? else { return Ok(0) };
     if kind < STRATEGY_TYPE_MIN {
@@ -275,14 +275,19 @@ fn strategy_type(field: Field<u64>, names: &ParamNames) -> Result<u32, ApiError>
     u32::try_from(kind).map_err(|_| ApiError::overflow(names.strategy_type))
 }
 
-/// Reads `newOrderRespType` of a single order. The default is FULL for LIMIT and MARKET, and ACK for the
-/// others.
+/// Reads `newOrderRespType` of a single order.
 pub(super) fn response_kind(
     params: &Params<'_>,
     kind: OrderKind,
 ) -> Result<ResponseKind, ApiError> {
-    let is_full = matches!(kind, OrderKind::Limit | OrderKind::Market);
-    response_kind_or(params, if is_full { ResponseKind::Full } else { ResponseKind::Ack })
+    response_kind_or(params, default_response_kind(kind))
+}
+
+pub(crate) const fn default_response_kind(kind: OrderKind) -> ResponseKind {
+    match kind {
+        OrderKind::Limit | OrderKind::Market => ResponseKind::Full,
+        _ => ResponseKind::Ack,
+    }
 }
 
 pub(super) fn response_kind_or(

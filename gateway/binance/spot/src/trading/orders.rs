@@ -77,7 +77,7 @@ pub(super) fn cancel(state: &OrderState, call: &Call<'_>) -> CommandResult {
 }
 
 /// Validates the cancel of one order, from whichever protocol.
-#[inline]
+#[inline(always)]
 pub(crate) fn validate_cancel(
     fields: CancelFields,
     envelope: Envelope,

@@ -80,6 +80,7 @@ impl Filter {
         }
     }
 
+    #[inline(always)]
     pub(super) fn accepts(&self, attributes: &EventAttributes<'_>) -> bool {
         // Our own event type is sent only on request, because other clients might not know it.
         let is_known = attributes.event != report::EVENT || self.events.contains(&report::EVENT);
@@ -111,6 +112,7 @@ fn word(words: &'static [&'static str], name: &str) -> Result<&'static str, ApiE
     words.iter().copied().find(|word| *word == name).ok_or_else(|| ApiError::invalid("filter"))
 }
 
+#[inline(always)]
 fn passes<T: PartialEq<U>, U>(wanted: &[T], has: &[U]) -> bool {
     wanted.is_empty() || has.is_empty() || has.iter().any(|it| wanted.iter().any(|want| want == it))
 }
