@@ -18,6 +18,7 @@ use gateway_core::{Host, Options, Views};
 use gateway_fix::Fix;
 use history_files::HistoryWriter;
 use marketdata::orders::OrderBooks;
+use node::Pacer;
 use node::venue::VenueState;
 use parking_lot::Mutex;
 use protocol::Sequence;
@@ -174,18 +175,21 @@ impl ViewSnapshots {
         };
         let mut venue = Vec::new();
         engine.describe(&mut venue);
-        let parts = [history.market, history.accounts, order_counts, books, fix_sessions];
+        let parts =
+            [history.market, history.accounts.serialize(), order_counts, books, fix_sessions];
         SavedViews::write(&self.data, facts, parts, &venue, history.files.as_ref())
     }
 
     /// Returns the order-by-order books as of a snapshot. Unlike the engine's orders, they have the ids that clients
     /// and other nodes know.
     fn replay_order_books(&self, facts: &SnapshotFacts, stop: &AtomicBool) -> Result<Vec<u8>> {
-        let (mut books, _, mut reader) = stored_order_books(&self.data, &self.readers)?;
+        let (mut books, loaded_to, mut reader) = stored_order_books(&self.data, &self.readers)?;
+        let mut pacer = Pacer::new(self.readers.cursors.clone(), loaded_to.0);
         while reader.position() < facts.events_position {
             ensure!(!stop.load(Ordering::Relaxed), STOPPED);
-            reader.poll_batches(facts.events_position, EVENTS_PER_POLL, &mut |events, _| {
-                events.iter().for_each(|event| books.apply(event))
+            reader.poll_batches(facts.events_position, EVENTS_PER_POLL, &mut |events, first| {
+                pacer.pace(first.sequence.0);
+                events.iter().for_each(|event| books.apply(event));
             })?;
         }
         Ok(books.save())

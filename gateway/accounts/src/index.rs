@@ -1,5 +1,7 @@
 //! The table of orders by id. More orders are open than fit in a CPU cache, so it touches little memory.
 
+use std::sync::Arc;
+
 use protocol::OrderId;
 use rustc_hash::FxHashMap;
 
@@ -22,10 +24,26 @@ pub(crate) struct Orders {
     spare: Vec<Box<Order>>,
 }
 
+type Entries = [Option<Box<Order>>; PAGE_ORDERS];
+
 #[derive(Debug, Clone, Default)]
 struct Page {
-    orders: Box<[Option<Box<Order>>; PAGE_ORDERS]>,
+    /// Shared with the copies of the table, and copied at the first change. So a snapshot need not copy any order.
+    orders: Arc<Entries>,
     count: usize,
+}
+
+/// The orders as they were at one moment. Another thread may read them while the table changes.
+pub(crate) struct FrozenOrders(Vec<(u64, Arc<Entries>)>);
+
+impl FrozenOrders {
+    /// Passes each order to the callback, by ascending id.
+    pub(crate) fn for_each(mut self, mut callback: impl FnMut(&Order)) {
+        self.0.sort_unstable_by_key(|(number, _)| *number);
+        for (_, orders) in self.0 {
+            orders.iter().flatten().for_each(|order| callback(order));
+        }
+    }
 }
 
 /// The shard, the page and the entry of an order.
@@ -50,7 +68,7 @@ impl Orders {
     #[inline]
     pub(crate) fn get_mut(&mut self, id: OrderId) -> Option<&mut Order> {
         let (shard, page, entry) = place(id);
-        self.shards[shard].get_mut(&page)?.orders[entry].as_deref_mut()
+        Arc::make_mut(&mut self.shards[shard].get_mut(&page)?.orders)[entry].as_deref_mut()
     }
 
     #[inline]
@@ -64,7 +82,7 @@ impl Orders {
             None => Box::new(order),
         };
         let page = self.shards[shard].entry(page).or_default();
-        page.count += usize::from(page.orders[entry].replace(order).is_none());
+        page.count += usize::from(Arc::make_mut(&mut page.orders)[entry].replace(order).is_none());
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Order> {
@@ -72,10 +90,15 @@ impl Orders {
         pages.flat_map(|page| page.orders.iter().filter_map(Option::as_deref))
     }
 
+    pub(crate) fn freeze(&self) -> FrozenOrders {
+        let pages = self.shards.iter().flatten();
+        FrozenOrders(pages.map(|(number, page)| (*number, Arc::clone(&page.orders))).collect())
+    }
+
     pub(crate) fn remove(&mut self, id: OrderId) {
         let (shard, number, entry) = place(id);
         let Some(page) = self.shards[shard].get_mut(&number) else { return };
-        let Some(removed) = page.orders[entry].take() else { return };
+        let Some(removed) = Arc::make_mut(&mut page.orders)[entry].take() else { return };
         page.count -= 1;
         if page.count == 0 {
             self.shards[shard].remove(&number);

@@ -38,6 +38,7 @@ pub use order::Order;
 pub use page::{Owner, Page};
 pub use retention::Kept;
 pub use set_back::set_time_back;
+pub use snapshot::FrozenAccounts;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -1,6 +1,6 @@
-//! Serialization of the private views ([`protocol::saved`]): the venue's limits and rates, the keys, then the
-//! accounts, each followed by its balances, order lists and open orders. The history is in lists of rows
-//! ([`history_files::save_lists`]). Up to version 0.4 it was among the records, which are still read.
+//! Serialization of the private views ([`protocol::saved`]): the venue's limits and rates, the accounts with their
+//! balances and order lists, the keys, and the open orders. An order may come anywhere after its account. The history is
+//! in lists of rows ([`history_files::save_lists`]). Up to version 0.4 it was among the records, which are still read.
 
 use history_files::{Row, RowList, SavedFiles, SavedLists, save_lists};
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX};
@@ -18,6 +18,7 @@ use protocol::{AlgoId, OrderListKind, Record, RecordError, RecordView};
 use super::*;
 use crate::futures::account::MarginChange;
 use crate::futures::saved::*;
+use crate::index::FrozenOrders;
 use crate::lists::OrderList;
 use crate::order_rows::{OrderState, order_of, order_state};
 
@@ -128,14 +129,41 @@ struct LoadedOrders {
     closed: Option<(OrderId, NameHash)>,
 }
 
+/// The accounts as of one command. The open orders are most of the work, so another thread can serialize those.
+pub struct FrozenAccounts {
+    lists: Vec<u8>,
+    records: Writer,
+    orders: FrozenOrders,
+}
+
+impl FrozenAccounts {
+    /// Returns the bytes that [`Accounts::load`] reads.
+    pub fn serialize(self) -> Vec<u8> {
+        let FrozenAccounts { lists, mut records, orders } = self;
+        orders.for_each(|order| {
+            if order.is_open() {
+                save_order(&mut records, order);
+            }
+        });
+        let mut bytes = records.finish(FORMAT);
+        bytes.splice(..0, lists);
+        bytes
+    }
+}
+
 impl Accounts {
     /// Serializes all views, between commands; [`Accounts::load`] reads them.
     pub fn save(&mut self) -> Vec<u8> {
-        let records = self.save_records();
-        save_lists(&mut self.history_lists(), records)
+        self.freeze().serialize()
     }
 
-    fn save_records(&self) -> Vec<u8> {
+    /// Takes what [`Accounts::save`] would write now.
+    pub fn freeze(&mut self) -> FrozenAccounts {
+        let lists = save_lists(&mut self.history_lists(), Vec::new());
+        FrozenAccounts { lists, records: self.save_records(), orders: self.orders.freeze() }
+    }
+
+    fn save_records(&self) -> Writer {
         let mut writer = Writer::default();
         writer.write(&VenueLimitsSet { limits: self.limits });
         self.fees.each(|fees| writer.write(&fees));
@@ -147,7 +175,7 @@ impl Accounts {
             writer.write(&mark_event(contract.defined.instrument, contract.mark));
         }
         for account in self.iter() {
-            self.save_account(&mut writer, account);
+            save_account(&mut writer, account);
         }
         let mut keys: Vec<_> = self.keys.iter().collect();
         keys.sort_unstable_by_key(|(key, _)| key.as_str());
@@ -156,7 +184,7 @@ impl Accounts {
             writer.write(&KeyAdded { key: *key, account, kind, permissions, material });
             writer.write(&KeyState { key: *key, added });
         }
-        writer.finish(FORMAT)
+        writer
     }
 
     /// Reads what [`Accounts::save`] wrote. With lower retention limits the newest entries are kept. `seed`
@@ -178,49 +206,6 @@ impl Accounts {
             account.activity.values_mut().for_each(|activity| activity.closed.finish_load());
         }
         Ok(accounts)
-    }
-
-    fn save_account(&self, writer: &mut Writer, it: &Account) {
-        let Account { id: account, name, trade_group, permissions, updated, known_from, .. } = *it;
-        writer.write(&AccountDefined { account, name, trade_group, permissions });
-        for (asset, Balance { free, locked }) in &it.balances {
-            writer.write(&BalanceChanged { account, asset: *asset, free: *free, locked: *locked });
-        }
-        let (list_gone, lists_gone) = it.lists.gone();
-        writer.write(&AccountState { account, updated, known_from, list_gone, lists_gone });
-        it.lists.in_order().for_each(|list| writer.write(&list_state(list, &it.lists)));
-        save_futures(writer, account, &it.futures);
-        for order in &it.futures.liquidations {
-            let terms = order.contract.unwrap_or(ContractTerms::PLAIN);
-            writer.write(&LiquidationState { order: order_state(order), terms });
-        }
-        let mut activities: Vec<_> = it.activity.iter().collect();
-        activities.sort_unstable_by_key(|(instrument, _)| **instrument);
-        for (instrument, activity) in activities {
-            let Gone { placed, closed, filled } = activity.gone();
-            let instrument = *instrument;
-            writer.write(&GoneState { account, instrument, placed, closed, filled });
-            for order in activity.open().filter_map(|id| self.any_order(id)) {
-                writer.write(&order_state(order));
-                if let Some(terms) = order.contract.filter(|it| *it != ContractTerms::PLAIN) {
-                    writer.write(&ContractTermsSet { order: order.id, account, instrument, terms });
-                }
-                if let Some(&options) = order.options.as_deref() {
-                    writer.write(&ContractOptionsSet {
-                        account,
-                        order: order.id,
-                        algo: AlgoId::NONE,
-                        options,
-                    });
-                }
-                if let Some(event) = &order.prevention {
-                    writer.write(&PreventionState { order: order.id, event: **event });
-                }
-            }
-            for (name, below) in activity.closed.forgotten_names() {
-                writer.write(&ForgottenNameState { account, instrument, name, below });
-            }
-        }
     }
 
     /// Loads one record. Returns `false` if it contradicts earlier records.
@@ -415,6 +400,46 @@ impl Accounts {
         rows: impl FnOnce(&mut Activity) -> &mut RowList<T>,
     ) -> bool {
         self.activity(account, instrument).map(|activity| rows(activity).push(&row)).is_some()
+    }
+}
+
+fn save_account(writer: &mut Writer, it: &Account) {
+    let Account { id: account, name, trade_group, permissions, updated, known_from, .. } = *it;
+    writer.write(&AccountDefined { account, name, trade_group, permissions });
+    for (asset, Balance { free, locked }) in &it.balances {
+        writer.write(&BalanceChanged { account, asset: *asset, free: *free, locked: *locked });
+    }
+    let (list_gone, lists_gone) = it.lists.gone();
+    writer.write(&AccountState { account, updated, known_from, list_gone, lists_gone });
+    it.lists.in_order().for_each(|list| writer.write(&list_state(list, &it.lists)));
+    save_futures(writer, account, &it.futures);
+    for order in &it.futures.liquidations {
+        let terms = order.contract.unwrap_or(ContractTerms::PLAIN);
+        writer.write(&LiquidationState { order: order_state(order), terms });
+    }
+    let mut activities: Vec<_> = it.activity.iter().collect();
+    activities.sort_unstable_by_key(|(instrument, _)| **instrument);
+    for (instrument, activity) in activities {
+        let Gone { placed, closed, filled } = activity.gone();
+        let instrument = *instrument;
+        writer.write(&GoneState { account, instrument, placed, closed, filled });
+        for (name, below) in activity.closed.forgotten_names() {
+            writer.write(&ForgottenNameState { account, instrument, name, below });
+        }
+    }
+}
+
+fn save_order(writer: &mut Writer, order: &Order) {
+    let Order { id, account, instrument, .. } = *order;
+    writer.write(&order_state(order));
+    if let Some(terms) = order.contract.filter(|terms| *terms != ContractTerms::PLAIN) {
+        writer.write(&ContractTermsSet { order: id, account, instrument, terms });
+    }
+    if let Some(&options) = order.options.as_deref() {
+        writer.write(&ContractOptionsSet { account, order: id, algo: AlgoId::NONE, options });
+    }
+    if let Some(event) = &order.prevention {
+        writer.write(&PreventionState { order: id, event: **event });
     }
 }
 

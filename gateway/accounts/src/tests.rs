@@ -139,6 +139,18 @@ fn scattered_cancels_leave_the_same_orders_and_names_before_and_after_a_load() {
     }
 }
 
+#[test]
+fn frozen_accounts_do_not_see_later_changes() {
+    let mut accounts = accounts(2);
+    apply(&mut accounts, (1..=300).map(|id| order(id, 0, &format!("name-{id}"), false)));
+    let saved = accounts.save();
+    let frozen = accounts.freeze();
+    apply(&mut accounts, (1..=200).map(closed));
+    apply(&mut accounts, [order(301, 0, "later", false)]);
+    assert!(frozen.serialize() == saved);
+    assert!(accounts.save() != saved);
+}
+
 /// The id of a cancel is derived again at each replay, so it must never change.
 #[test]
 fn generated_ids_are_those_of_the_earlier_releases() {

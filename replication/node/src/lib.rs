@@ -52,6 +52,7 @@ pub use recovery::set_aside::is_event_log_damage;
 pub use rewrite::{renumber, restart_from_snapshot};
 pub use snapshot::archive::Archive;
 pub use snapshot::archived::verify_archive;
+pub use snapshot::pacer::Pacer;
 pub use snapshot::snapshot_engine::ReplayMismatch;
 pub use snapshot::unarchive::unarchive;
 pub use standby::folder::prepare_folder;

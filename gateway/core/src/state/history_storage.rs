@@ -2,7 +2,7 @@
 
 use std::io;
 
-use accounts::Accounts;
+use accounts::{Accounts, FrozenAccounts};
 use history_files::{Blocks, HistoryWriter, UnsyncedFiles};
 use marketdata::Market;
 use tracing::{info, warn};
@@ -18,10 +18,10 @@ pub struct HistoryStorage {
     has_failed: bool,
 }
 
-/// The serialized market and accounts, and the files that they refer to.
+/// The market and the accounts as of one command, and the files that they refer to.
 pub struct SavedHistory {
     pub market: Vec<u8>,
-    pub accounts: Vec<u8>,
+    pub accounts: FrozenAccounts,
     pub files: Option<UnsyncedFiles>,
 }
 

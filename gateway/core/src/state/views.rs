@@ -123,7 +123,7 @@ impl Views {
     pub fn save_history(&mut self) -> SavedHistory {
         let Views { history_storage, market, accounts, .. } = self;
         let files = history_storage.as_mut().map(|storage| storage.store_all(market, accounts));
-        SavedHistory { market: market.save(), accounts: accounts.save(), files }
+        SavedHistory { market: market.save(), accounts: accounts.freeze(), files }
     }
 
     /// Applies one event of a command.

@@ -8,6 +8,7 @@ use engine::Engine;
 use store::segment::first_tail;
 use store::{CursorKind, LogKind, ReadFrom, Reader, SnapshotFacts, Snapshots, Tail};
 
+use super::pacer::Pacer;
 use crate::offline::load;
 use crate::pipeline::frames::apply_each;
 use crate::pipeline::hashing::EventsHash;
@@ -71,7 +72,9 @@ impl SnapshotFiles {
         let (mut commands, mut skips) = (open()?, Skips::default());
         skips.scan(&mut open()?, committed)?;
         let mut events = EventsHash::after(before.events_hash);
+        let mut pacer = Pacer::new(self.shared.cursors.reader(), before.sequence);
         while engine.last_sequence().0 < end.sequence {
+            pacer.pace(engine.last_sequence().0);
             if stop.load(Ordering::Acquire) {
                 return Ok(None);
             }
