@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
 use accounts::Accounts;
 use binance_api::params::Params;
-use binance_api::socket_api::is_valid_id;
+use binance_api::socket_frame::is_valid_id;
 use binance_api::{ApiResponse, Sbe, socket_response};
 use binance_futures::FUTURES;
 use binance_spot::SPOT;

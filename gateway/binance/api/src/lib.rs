@@ -29,6 +29,7 @@ pub mod routes;
 pub mod rows;
 mod sessions;
 pub mod socket_api;
+pub mod socket_frame;
 pub mod subscriptions;
 pub mod table;
 pub mod usual_order;

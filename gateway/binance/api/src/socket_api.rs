@@ -3,7 +3,6 @@
 //! There is one task per connection. It reads all available requests, runs them under one lock, and writes
 //! all queued output with one flush.
 
-use std::borrow::Cow;
 use std::cell::Cell;
 use std::sync::Arc;
 
@@ -24,13 +23,10 @@ use gateway_core::wire::socket::{
     EndReason, Liveness, ReadProgress, close_handshake, run_connection,
 };
 use gateway_core::wire::websocket::ClientSocket;
-use json_scan::{JsonScanner, ParseError};
 use methods::Method;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
-use serde::Deserialize;
-use serde_json::value::RawValue;
 use tokio::time::Instant;
 use websocket::{Codec, InvalidFrame, Message};
 
@@ -45,6 +41,7 @@ use crate::reply::{self, ApiResponse, Reply, SbeReply, socket_response};
 use crate::request::{
     Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
 };
+use crate::socket_frame::{Frame, checked_id, parse_frame, unreadable};
 use crate::subscriptions::{Subscription, UserSubscriptions};
 use crate::usual_order::{UsualCall, UsualOrder};
 use crate::{clock, console, query};
@@ -53,8 +50,6 @@ use crate::{clock, console, query};
 pub const CONNECT_WEIGHT: u32 = 2;
 /// The request weight of a session method.
 const SESSION_WEIGHT: u32 = 2;
-const ID_RANGE: &str = "^[a-zA-Z0-9-_]{1,36}$";
-const ID_LENGTH_MAX: usize = 36;
 
 /// The parameters with which a connection was opened.
 #[derive(Clone, Copy)]
@@ -206,42 +201,6 @@ fn read(
     Ok(if may_go_on { ReadProgress::Some } else { progress })
 }
 
-/// A request as it is on the wire.
-#[derive(Deserialize)]
-struct RawFrame<'a> {
-    #[serde(borrow, default)]
-    id: Option<&'a RawValue>,
-    #[serde(borrow, default)]
-    method: Option<Cow<'a, str>>,
-    #[serde(borrow, default)]
-    params: Option<&'a RawValue>,
-}
-
-/// A request with parsed parameters.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Frame<'a> {
-    /// The raw JSON.
-    id: Option<&'a str>,
-    method: Option<Cow<'a, str>>,
-    params: Result<Params<'a>, ApiError>,
-}
-
-/// Parses a request: in one pass if it has the usual shape, otherwise with `serde_json`.
-pub fn parse_frame(text: &str) -> Result<Frame<'_>, ApiError> {
-    scan_frame(text).or_else(|_| parse_any_frame(text))
-}
-
-/// Parses a request of any shape. It must be an object; `serde_json` alone would also accept an array of its
-/// fields.
-pub fn parse_any_frame(text: &str) -> Result<Frame<'_>, ApiError> {
-    let is_object = text.trim_ascii_start().starts_with('{');
-    let frame: Option<RawFrame<'_>> = is_object.then(|| serde_json::from_str(text).ok()).flatten();
-    let frame = frame.ok_or_else(unreadable)?;
-    let params = frame.params.filter(|it| it.get() != "null").map(Params::of_json);
-    let params = params.unwrap_or_else(|| Ok(Params::default()));
-    Ok(Frame { id: frame.id.map(RawValue::get), method: frame.method, params })
-}
-
 /// Cancel on disconnect covers only spot orders. Ignoring it would let a futures client believe that it is protected.
 pub(crate) fn no_cancel_on_disconnect() -> ApiError {
     ApiError::new(
@@ -252,59 +211,6 @@ pub(crate) fn no_cancel_on_disconnect() -> ApiError {
 
 fn not_supported() -> ApiError {
     ApiError::new(-1020, "This operation is not supported.")
-}
-
-fn unreadable() -> ApiError {
-    ApiError::new(-1135, "Invalid JSON Request")
-}
-
-/// A request of the usual shape, read in one pass.
-fn scan_frame(text: &str) -> Result<Frame<'_>, ParseError> {
-    let mut scanner = JsonScanner::of_text(text);
-    let mut id = None;
-    let mut method = None;
-    let mut params = None;
-    let mut has_field = scanner.begin_object()?;
-    while has_field {
-        match scanner.plain_name()? {
-            "id" if id.is_none() => id = Some(scanner.raw_plain_value()?),
-            "method" if method.is_none() => method = Some(Cow::Borrowed(scanner.plain_text()?)),
-            "params" if params.is_none() => params = Some(Params::scan(&mut scanner)?),
-            _ => return Err(scanner.error("an unknown or repeated field")),
-        }
-        has_field = scanner.end_field()?;
-    }
-    scanner.end()?;
-    Ok(Frame { id, method, params: Ok(params.unwrap_or_default()) })
-}
-
-/// Returns the id as it is echoed: an integer, a short string, or null.
-#[inline]
-fn checked_id(id: Option<&str>) -> Result<&str, ApiError> {
-    const QUOTED_LENGTH_MAX: usize = ID_LENGTH_MAX + 2;
-    let Some(text) = id else { return Ok("null") };
-    let is_valid = if text.len() >= 2 && text.starts_with('"') {
-        text.len() <= QUOTED_LENGTH_MAX || text.chars().count() <= QUOTED_LENGTH_MAX
-    } else {
-        !text.starts_with('+') && text.parse::<i64>().is_ok() || text == "null"
-    };
-    if is_valid { Ok(text) } else { Err(ApiError::illegal("id", ID_RANGE)) }
-}
-
-/// Whether this JSON is an id that a request may have.
-pub fn is_valid_id(id: &str) -> bool {
-    checked_id(Some(id)).is_ok()
-}
-
-/// Runs all parsers on a frame, for fuzzing. It must never panic.
-pub fn parse(text: &str) -> Result<(), ApiError> {
-    UsualOrder::default().read(text);
-    let frame = parse_frame(text)?;
-    checked_id(frame.id)?;
-    let params = frame.params?;
-    let pairs: Vec<_> = params.pairs().collect();
-    payload_of_ws(&pairs);
-    Ok(())
 }
 
 /// Charges the rate-limit key, unless it is exempt.

@@ -1,7 +1,7 @@
 //! Fuzzes requests of the WebSocket API. An object is accepted or rejected with a code, surrounding spaces
 //! change nothing, and the fast parser must agree with `serde_json`.
 
-use binance_api::socket_api::{parse, parse_any_frame, parse_frame};
+use binance_api::socket_frame::{parse, parse_any_frame, parse_frame};
 use gateway_core::error::ApiError;
 
 use crate::feedback::note;
