@@ -2,6 +2,7 @@
 //! sleeps.
 
 mod batches;
+mod outcome;
 mod sbe_responses;
 
 pub use batches::Batches;
@@ -15,11 +16,11 @@ use fix::{Message, msg_type, tag};
 use protocol::{MILLISECOND_NS, Stamp};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use sdk::{Endpoint, shown, unix_ms};
-use serde::Deserialize;
 use tls::client::BlockingStream;
 use websocket::frame::write_client_text;
 use websocket::{Decoder, ReadBuffer, Role};
 
+use self::outcome::{Outcome, Recorded, accepted, error_code, is_above_zero, recorded};
 use super::error::LoadError;
 use super::fix_link::{self, FixLink, FixResponse};
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
@@ -89,33 +90,11 @@ const FREE_ENTRY: InFlightOrder = InFlightOrder {
     kind: Kind::Trade,
 };
 
-/// The outcome of an order.
-enum Outcome {
-    /// In the book under this id.
-    Open(u64),
-    /// Accepted and done; `true` when something was executed.
-    Done(bool),
-    Rejected {
-        code: i64,
-        text: String,
-    },
-}
-
 /// A response that has been read but not yet counted.
 struct Response {
     number: u64,
     received_ns: u64,
     outcome: Outcome,
-}
-
-#[derive(Deserialize)]
-struct ErrorResponse {
-    error: ErrorBody,
-}
-
-#[derive(Deserialize)]
-struct ErrorBody {
-    code: i64,
 }
 
 /// The error code for an order that the server does not know, or no longer knows.
@@ -763,54 +742,4 @@ impl Receiver {
             flow.on_resting_response(account, symbol, entry.kind, open);
         }
     }
-}
-
-/// The order id, client order id, status and executed quantity of a response, or its error code.
-type Recorded<'a> = Result<(u64, [&'a [u8]; 3]), i64>;
-
-fn recorded(kind: Kind, status: u64, message: &[u8]) -> Recorded<'_> {
-    if status != 200 {
-        return Err(error_code(message));
-    }
-    let client_order_id: &[u8] = match kind {
-        Kind::Cancel => b"\"origClientOrderId\":",
-        Kind::Rest | Kind::Near | Kind::Trade => b"\"clientOrderId\":",
-    };
-    let keys = [client_order_id, b"\"status\":", b"\"executedQty\":"];
-    let order_id = scan::number_after(message, b"\"orderId\":").unwrap_or(0);
-    Ok((order_id, keys.map(|key| scan::text_after(message, key).unwrap_or(b"-"))))
-}
-
-#[inline]
-fn accepted(kind: Kind, message: &[u8]) -> Outcome {
-    match kind {
-        Kind::Cancel => Outcome::Done(false),
-        Kind::Trade => Outcome::Done(has_executed(message)),
-        Kind::Rest | Kind::Near => match scan::number_after(message, b"\"orderId\":") {
-            Some(order_id) if status_is(message, &[b"NEW", b"PARTIALLY_FILLED"]) => {
-                Outcome::Open(order_id)
-            }
-            _ => Outcome::Done(true),
-        },
-    }
-}
-
-#[inline]
-fn status_is(message: &[u8], words: &[&[u8]]) -> bool {
-    scan::text_after(message, b"\"status\":").is_some_and(|status| words.contains(&status))
-}
-
-#[inline]
-fn has_executed(message: &[u8]) -> bool {
-    is_above_zero(scan::text_after(message, b"\"executedQty\":").unwrap_or_default())
-}
-
-#[inline]
-fn is_above_zero(decimal: &[u8]) -> bool {
-    decimal.iter().any(|digit| (b'1'..=b'9').contains(digit))
-}
-
-/// The error's code; 0 when there is none.
-fn error_code(message: &[u8]) -> i64 {
-    serde_json::from_slice::<ErrorResponse>(message).map_or(0, |response| response.error.code)
 }
