@@ -352,7 +352,9 @@ const currentLeader = (page) =>
 async function run(steps) {
   for (const [name, step] of Object.entries(steps)) {
     try {
+      const began = Date.now();
       await step();
+      console.log(`page: the step "${name}" took ${Date.now() - began} ms`);
     } catch (error) {
       const reason = String(error.message).replace(/\s+/g, ' ').slice(0, REASON_LENGTH);
       console.error(error);
