@@ -14,7 +14,9 @@ const EVENTS_PER_LIST: usize = 4;
 
 pub struct HistoryStorage {
     writer: HistoryWriter,
-    events_until_write: usize,
+    /// The events applied so far, and their number at the next write.
+    events: usize,
+    next_write: usize,
     has_failed: bool,
 }
 
@@ -27,7 +29,7 @@ pub struct SavedHistory {
 
 impl HistoryStorage {
     pub const fn new(writer: HistoryWriter) -> HistoryStorage {
-        HistoryStorage { writer, events_until_write: 0, has_failed: false }
+        HistoryStorage { writer, events: 0, next_write: 0, has_failed: false }
     }
 
     /// Logs the first of a series of failures, and its end.
@@ -51,10 +53,11 @@ impl HistoryStorage {
         market: &mut Market,
         accounts: &mut Accounts,
     ) {
-        self.events_until_write = self.events_until_write.saturating_sub(events);
-        if self.events_until_write == 0 {
+        self.events += events;
+        if self.events >= self.next_write {
             let mut lists = all_lists(market, accounts);
-            self.events_until_write = EVENTS_MIN.max(EVENTS_PER_LIST * lists.len());
+            // The writes do not depend on how events are batched, so `bench order` counts the same ones in each run.
+            self.next_write += EVENTS_MIN.max(EVENTS_PER_LIST * lists.len());
             let result = self.writer.store(&mut lists);
             self.report(result);
         }

@@ -14,7 +14,7 @@ use super::executed::ExecutedSlots;
 use super::frames::apply_each;
 use super::halt::Halt;
 use super::panics;
-use super::times::{ApplyTimes, StageTimes, monotonic_ns};
+use super::times::{ApplyTimes, StageTimes};
 use crate::cluster::status::ClusterStatus;
 use crate::flags::Flags;
 use crate::shared::Shared;
@@ -147,7 +147,7 @@ impl Apply {
         let published = match times {
             None => events.publish(cursors, |_| ()),
             Some(times) => {
-                let applied = monotonic_ns();
+                let applied = times.now();
                 events.publish(cursors, |last| times.published(last, applied))
             }
         };

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use replication::Status;
 use rustix::time::{ClockId, clock_gettime};
@@ -13,8 +13,8 @@ use store::runtime::times;
 
 const CLOCK_TRIES: u32 = 4;
 
-/// The clock of these timestamps. It is the same in all processes.
-pub(crate) fn monotonic_ns() -> u64 {
+/// The origin of these timestamps is that of this clock, which is the same in all processes.
+fn monotonic_ns() -> u64 {
     let now = clock_gettime(ClockId::Monotonic);
     now.tv_sec.unsigned_abs() * protocol::SECOND_NS + now.tv_nsec.unsigned_abs()
 }
@@ -44,11 +44,21 @@ impl StageTimes {
             (zero.elapsed(), zero, zero_ns)
         };
         let (_, zero, zero_ns) = (1..CLOCK_TRIES).map(read).fold(read(0), Ord::min);
+        // The statistics count their seconds from here. Beginning at a full second aligns them with the clock's.
+        let past_second = UNIX_EPOCH.elapsed().unwrap_or_default().subsec_nanos();
+        let past_second = zero_ns.min(past_second.into());
+        let zero = zero - Duration::from_nanos(past_second);
+        let zero_ns = zero_ns - past_second;
         Ok(StageTimes(Arc::new(Stages { zero, zero_ns, sequenced, committed, applied })))
     }
 
     pub fn zero(&self) -> Instant {
         self.0.zero
+    }
+
+    /// The current timestamp. Unlike [`monotonic_ns`] it follows a virtual clock, as the gateway's times do.
+    fn now(&self) -> u64 {
+        self.0.zero_ns + self.0.zero.elapsed().as_nanos() as u64
     }
 
     /// The timestamps of the command with this sequence number, if it is recent.
@@ -70,7 +80,7 @@ impl StageTimes {
 /// Records the timestamps of the first stage.
 pub(crate) struct IngestTimes {
     times: StageTimes,
-    /// How far [`monotonic_ns`] is ahead of the clock that is read at the start of each iteration.
+    /// How far [`StageTimes::now`] is ahead of the clock that is read at the start of each iteration.
     ahead: u64,
     /// The last commands that were recorded.
     sequenced: u64,
@@ -83,7 +93,7 @@ impl IngestTimes {
     pub(crate) fn new(times: &StageTimes, status: &Status, monotonic: u64) -> IngestTimes {
         let (sequenced, committed) = (status.tail.sequence, status.committed.sequence);
         times.0.committed.begin();
-        let ahead = monotonic_ns().wrapping_sub(monotonic);
+        let ahead = times.now().wrapping_sub(monotonic);
         IngestTimes { times: times.clone(), ahead, sequenced, committed, leads: false }
     }
 
@@ -110,7 +120,7 @@ impl IngestTimes {
     pub(crate) fn committed(&mut self, status: &Status) {
         let committed = status.committed.sequence;
         if committed > self.committed {
-            self.times.0.committed.record(self.committed + 1, committed, [monotonic_ns()]);
+            self.times.0.committed.record(self.committed + 1, committed, [self.times.now()]);
             self.committed = committed;
         }
     }
@@ -129,12 +139,16 @@ impl ApplyTimes {
         ApplyTimes { times: times.clone(), published }
     }
 
+    pub(crate) fn now(&self) -> u64 {
+        self.times.now()
+    }
+
     /// Events of commands up to `last` are written, and readers will see them next. Those commands were
     /// executed at `applied`.
     pub(crate) fn published(&mut self, last: u64, applied: u64) {
         if last > self.published {
             let first = self.published + 1;
-            self.times.0.applied.record(first, last, [applied, monotonic_ns()]);
+            self.times.0.applied.record(first, last, [applied, self.times.now()]);
             self.published = last;
         }
     }

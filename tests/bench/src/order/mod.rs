@@ -3,7 +3,7 @@
 //!
 //! `outcry serve` runs under callgrind and on a virtual clock. It gets the flow of `bench peak`, one batch at a time.
 //! When all its threads sleep again, the clock moves on by the batch's share of a second, and the timers that are due
-//! expire. So periodic work counts at its real frequency, and no count depends on the speed of the machine.
+//! expire. So no count depends on the speed of the machine.
 
 mod profile;
 mod recorded;
@@ -35,6 +35,9 @@ const FULL: Pace = Pace { batch: 64, rate: 215_000, batches: 270 };
 const WARM_UP: Pace = Pace { batches: 1_600, ..FULL };
 /// Long enough for the server to notice the peak again after a pause.
 const RESUMED: Pace = Pace { batches: 440, ..FULL };
+/// The views and the latency statistics work in batches. After this long they have caught up, so a count has their work
+/// for exactly its own orders. The server still counts as under load then.
+const DRAIN_TIME: Duration = Duration::from_millis(22);
 /// The short form counts this many times fewer orders.
 const SHORT_DIVISOR: u64 = 2;
 
@@ -174,9 +177,11 @@ impl Client {
             Pace { batches: pace.batches / if is_short { SHORT_DIVISOR } else { 1 }, ..pace };
         let name = format!("{:?}-{}", self.via, pace.batch).to_lowercase();
         self.settle(pace)?;
+        self.server.advance(DRAIN_TIME)?;
         let before = self.batches.report().clone();
         self.server.reset_counts()?;
         self.send_all(pace)?;
+        self.server.advance(DRAIN_TIME)?;
         let texts = self.server.take_counts()?;
         let orders = pace.batch * pace.batches;
         check_workload(&before, self.batches.report(), orders)

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -48,16 +47,13 @@ pub(super) struct SteppedServer {
 impl SteppedServer {
     /// Starts the server and runs `set_up`. Until that returns, the virtual clock follows the real one, because clients
     /// sign their logons with the real time.
-    ///
-    /// While the server starts, only its timers move the clock. The latency statistics count their seconds from that
-    /// start, and their work for a new second must fall at the same point of every run.
     pub(super) fn start<T: Send>(
         program: Option<&Path>,
         settings: &[&str],
         set_up: impl FnOnce(&Server) -> Result<T> + Send,
     ) -> Result<(SteppedServer, T)> {
         let folder = tempfile::tempdir()?;
-        let clock = VirtualClock::create(folder.path(), real_time_ns() / SECOND_NS * SECOND_NS)?;
+        let clock = VirtualClock::create(folder.path(), real_time_ns())?;
         let mut threads = ProcessTree::new(&[])?;
         let (variable, clock_file) = clock.own_variable();
         let mut command = Command::new("env");
@@ -65,23 +61,15 @@ impl SteppedServer {
         command.arg(format!("--callgrind-out-file={}", folder.path().join(COUNTS).display()));
         command.arg(vgdb_prefix(folder.path())).arg(outcry(program)?.get_program());
         let settings = [&[NO_HOLD, NO_SNAPSHOTS][..], &THREADS, settings].concat();
-        let is_ready = AtomicBool::new(false);
         let (server, result) = thread::scope(|scope| {
             let starting = scope.spawn(|| -> Result<_> {
                 let server = Server::with_command(command, SYMBOLS, "async", &settings)?;
-                is_ready.store(true, Ordering::Relaxed);
-                clock.advance_to(real_time_ns());
                 let result = set_up(&server)?;
                 Ok((server, result))
             });
             while !starting.is_finished() {
-                if is_ready.load(Ordering::Relaxed) {
-                    clock.advance_to(real_time_ns());
-                }
+                clock.advance_to(real_time_ns());
                 if threads.is_asleep() {
-                    if let Some(next) = clock.timers(&threads).min() {
-                        clock.advance_to(next.deadline.min(real_time_ns()));
-                    }
                     let due = clock.timers(&threads).filter(|timer| timer.deadline <= clock.now());
                     due.for_each(|timer| clock.expire(timer));
                 }
@@ -90,7 +78,7 @@ impl SteppedServer {
             starting.join().map_err(|_| "the set-up panicked")?
         })?;
         let mut server = SteppedServer { server, clock, threads, folder };
-        // Candles and rate limits change at full seconds, so every run begins at one.
+        // Candles, rate limits and latency statistics change at full seconds, so every run begins at one.
         server.advance(Duration::from_nanos(SECOND_NS - server.clock.now() % SECOND_NS))?;
         Ok((server, result))
     }
