@@ -125,6 +125,10 @@ impl StorageFile for MonitoredFile {
         }
     }
 
+    fn sync_first(&self, length: u64) -> io::Result<()> {
+        self.activity.during(|| self.file.sync_first(length))
+    }
+
     fn length(&self) -> io::Result<u64> {
         self.file.length()
     }

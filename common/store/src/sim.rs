@@ -276,10 +276,15 @@ impl SimFile {
         self.unsynced.push((offset, bytes.to_vec()));
     }
 
-    fn sync(&mut self) {
-        for (offset, bytes) in self.unsynced.drain(..) {
-            self.synced[offset..offset + bytes.len()].copy_from_slice(&bytes);
-        }
+    /// Makes the first bytes durable, and no others.
+    fn sync(&mut self, length: usize) {
+        self.unsynced.retain_mut(|(offset, bytes)| {
+            let count = length.saturating_sub(*offset).min(bytes.len());
+            self.synced[*offset..*offset + count].copy_from_slice(&bytes[..count]);
+            bytes.drain(..count);
+            *offset += count;
+            !bytes.is_empty()
+        });
         self.ever_synced = true;
     }
 
@@ -432,9 +437,13 @@ impl StorageFile for SimHandle {
     }
 
     fn sync_data(&self) -> io::Result<()> {
+        self.sync_first(u64::MAX)
+    }
+
+    fn sync_first(&self, length: u64) -> io::Result<()> {
         let mut inner = self.disk.lock();
         if inner.sync()? {
-            inner.files.get_mut(&self.id).ok_or(io::ErrorKind::NotFound)?.sync();
+            inner.files.get_mut(&self.id).ok_or(io::ErrorKind::NotFound)?.sync(length as usize);
         }
         Ok(())
     }

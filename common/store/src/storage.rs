@@ -5,8 +5,9 @@ use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use memmap2::MmapRaw;
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 
@@ -52,6 +53,12 @@ pub trait StorageFile: Send + Sync {
     /// Makes what was written durable.
     fn sync_data(&self) -> io::Result<()>;
 
+    /// Makes at least the first `length` bytes durable. The kernel locks the pages that it syncs, so this lets another
+    /// thread append to the file without waiting.
+    fn sync_first(&self, _length: u64) -> io::Result<()> {
+        self.sync_data()
+    }
+
     fn length(&self) -> io::Result<u64>;
 
     /// Maps the file to read it.
@@ -84,12 +91,12 @@ impl Storage for Disk {
             let _ = fs::remove_file(path);
             return Err(error);
         }
-        Ok(Arc::new(DiskFile(file)))
+        Ok(Arc::new(DiskFile::new(file)))
     }
 
     fn open(&self, path: &Path, write: bool) -> io::Result<Arc<dyn StorageFile>> {
         let file = with_descriptor(|| OpenOptions::new().read(true).write(write).open(path))?;
-        Ok(Arc::new(DiskFile(file)))
+        Ok(Arc::new(DiskFile::new(file)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -113,31 +120,50 @@ impl Storage for Disk {
     }
 }
 
-struct DiskFile(File);
+struct DiskFile {
+    file: File,
+    /// Made for [`StorageFile::sync_first`], and never read or written.
+    sync_map: OnceLock<Option<MmapRaw>>,
+}
+
+impl DiskFile {
+    const fn new(file: File) -> DiskFile {
+        DiskFile { file, sync_map: OnceLock::new() }
+    }
+}
 
 impl StorageFile for DiskFile {
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        self.0.write_all_at(bytes, offset)
+        self.file.write_all_at(bytes, offset)
     }
 
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<()> {
-        self.0.read_exact_at(bytes, offset)
+        self.file.read_exact_at(bytes, offset)
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.0.sync_data()
+        self.file.sync_data()
+    }
+
+    fn sync_first(&self, length: u64) -> io::Result<()> {
+        // On Linux `msync` is an `fdatasync` of a range. On macOS it would leave the data in the disk's cache.
+        let map = self.sync_map.get_or_init(|| MmapRaw::map_raw(&self.file).ok());
+        match map.as_ref().filter(|map| !platform::is_portable() && length <= map.len() as u64) {
+            Some(map) => map.flush_range(0, length as usize),
+            None => self.sync_data(),
+        }
     }
 
     fn length(&self) -> io::Result<u64> {
-        Ok(self.0.metadata()?.len())
+        Ok(self.file.metadata()?.len())
     }
 
     fn map(&self) -> io::Result<Map> {
-        Map::of(&self.0)
+        Map::of(&self.file)
     }
 
     fn map_mut(&self) -> io::Result<MapMut> {
-        MapMut::of(&self.0)
+        MapMut::of(&self.file)
     }
 }
 
@@ -188,7 +214,9 @@ fn allocate_space(
         return Ok(());
     }
     match fallocate(file, length) {
-        Err(Errno::OPNOTSUPP | Errno::NOSYS) => write_zeros(&DiskFile(file.try_clone()?), length),
+        Err(Errno::OPNOTSUPP | Errno::NOSYS) => {
+            write_zeros(&DiskFile::new(file.try_clone()?), length)
+        }
         other => Ok(other?),
     }
 }
@@ -226,6 +254,19 @@ mod tests {
         // Some file systems count no block before they write back.
         file.sync_all().unwrap();
         assert!(file.metadata().unwrap().blocks() * 512 >= 300_000);
+    }
+
+    #[test]
+    fn a_part_of_a_file_can_be_synced_also_after_the_file_has_grown() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = Disk.create(&folder.path().join("file"), 8_192).unwrap();
+        for offset in [5_000, 50_000] {
+            file.write_at(b"frame", offset).unwrap();
+            file.sync_first(offset + 5).unwrap();
+            let mut bytes = [0; 5];
+            file.read_at(&mut bytes, offset).unwrap();
+            assert_eq!(&bytes, b"frame");
+        }
     }
 
     #[test]

@@ -251,7 +251,7 @@ impl Writer {
     ///
     /// An error stops the writer and must stop the node: it is never retried.
     pub fn sync(&mut self) -> Result<u64, Error> {
-        self.syncing.sync()
+        self.syncing.sync(None)
     }
 
     /// Syncs from another thread.

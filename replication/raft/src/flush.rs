@@ -43,6 +43,18 @@ pub(crate) fn sync_period(durability: Durability, interval: Duration) -> Duratio
 /// The durable position is stored at most this often.
 pub(crate) const FACTS_INTERVAL: Duration = Duration::from_millis(100);
 
+/// A busy writer is this far ahead of the frames that are synced, so that they share no page, not even a large one.
+const WRITER_LEAD_BYTES: u32 = 16 << 10;
+/// A sync waits for that lead for at most this part of its period.
+const LEAD_WAIT_PART: u32 = 8;
+const LEAD_WAIT_MIN: Duration = Duration::from_millis(1);
+
+/// Returns how long a writer needs for its lead if it writes this much per period; `None` if that is too long.
+fn time_for_lead(period: Duration, bytes: u64) -> Option<Duration> {
+    let time = (period * WRITER_LEAD_BYTES).checked_div(bytes.try_into().unwrap_or(u32::MAX))?;
+    Some(time.max(LEAD_WAIT_MIN)).filter(|time| *time <= period / LEAD_WAIT_PART)
+}
+
 /// The end of a frame.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct FrameEnd {
@@ -116,6 +128,23 @@ impl Flusher {
         Ok(SyncProgress(written))
     }
 
+    /// Like [`Flusher::sync`], for the thread that syncs once per period. A writer would wait for a page that is being
+    /// synced, so a busy one first gets time to leave it. `position` is the end of the previous sync, and is updated.
+    fn sync_behind_writer(
+        &self,
+        period: Duration,
+        position: &mut u64,
+    ) -> Result<SyncProgress, Error> {
+        let written = *lock(&self.written);
+        let before = std::mem::replace(position, written.end.position);
+        let Some(time) = time_for_lead(period, position.saturating_sub(before)) else {
+            return self.sync();
+        };
+        thread::park_timeout(time);
+        self.syncer.sync_up_to(*position)?;
+        Ok(SyncProgress(written))
+    }
+
     /// Records that the log is durable up to `synced`, and the event log up to `events_position` if given. The
     /// position of a sync that preceded a truncation is ignored.
     pub(crate) fn store(
@@ -183,11 +212,13 @@ impl FlushThread {
         let run = move || {
             let mut stored = Instant::now();
             let mut due = Instant::now();
+            let mut position = flusher.syncer.written();
             while !should_stop.load(Ordering::Acquire) {
                 due += period;
                 thread::park_timeout(due.saturating_duration_since(Instant::now()));
                 let store_due = stored.elapsed() >= FACTS_INTERVAL;
-                let flushed = flusher.sync().and_then(|end| match store_due {
+                let synced = flusher.sync_behind_writer(period, &mut position);
+                let flushed = synced.and_then(|end| match store_due {
                     true => flusher.store(end, None),
                     false => Ok(()),
                 });
@@ -253,5 +284,17 @@ mod tests {
         let synced = flusher.sync().unwrap();
         flusher.store(synced, None).unwrap();
         assert_eq!(flusher.facts().index, 8);
+    }
+
+    #[test]
+    fn a_sync_waits_only_for_a_writer_that_soon_leaves_its_pages() {
+        let period = Duration::from_millis(80);
+        let wait = |leads: u64| time_for_lead(period, leads * u64::from(WRITER_LEAD_BYTES));
+        assert_eq!(wait(0), None);
+        assert_eq!(wait(7), None);
+        assert_eq!(wait(8), Some(Duration::from_millis(10)));
+        assert_eq!(wait(40), Some(Duration::from_millis(2)));
+        assert_eq!(wait(1 << 30), Some(LEAD_WAIT_MIN));
+        assert_eq!(time_for_lead(Duration::from_micros(500), u64::MAX), None);
     }
 }

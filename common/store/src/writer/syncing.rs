@@ -8,16 +8,31 @@ use super::write_behind::WriteBehind;
 use crate::error::Error;
 use crate::options::{Backing, LogOptions};
 use crate::recovery::LastSegment;
+use crate::segment::SEGMENT_HEADER_LENGTH;
 use crate::storage::{Storage, StorageFile};
 
 pub(super) struct SegmentFile {
     pub(super) file: Arc<dyn StorageFile>,
     pub(super) path: PathBuf,
+    first_position: u64,
 }
 
 impl SegmentFile {
     pub(super) fn of(last: &LastSegment) -> Arc<SegmentFile> {
-        Arc::new(SegmentFile { file: Arc::clone(&last.file), path: last.path.clone() })
+        Arc::new(SegmentFile {
+            file: Arc::clone(&last.file),
+            path: last.path.clone(),
+            first_position: last.header.first_position,
+        })
+    }
+
+    /// Syncs the whole file, or its header and the frames below a position.
+    fn sync(&self, below: Option<u64>) -> Result<(), Error> {
+        let synced = match below.map(|position| position.saturating_sub(self.first_position)) {
+            Some(frame_bytes) => self.file.sync_first(SEGMENT_HEADER_LENGTH as u64 + frame_bytes),
+            None => self.file.sync_data(),
+        };
+        synced.map_err(Error::sync(&self.path))
     }
 }
 
@@ -33,7 +48,13 @@ impl Syncer {
     /// `Error::NoSpace`: cached frames could not be written; try again when there is room. Any other
     /// error stops the writer too and must stop the node: it is never retried.
     pub fn sync(&self) -> Result<u64, Error> {
-        self.syncing.sync()
+        self.syncing.sync(None)
+    }
+
+    /// Like [`Syncer::sync`], but only up to `position`, which is the end of a frame. It keeps off the later pages, so
+    /// a writer that has moved on to those does not wait.
+    pub fn sync_up_to(&self, position: u64) -> Result<u64, Error> {
+        self.syncing.sync(Some(position))
     }
 
     /// What the writer has written, durable or not.
@@ -144,12 +165,12 @@ impl SyncState {
         self.written.store(position, Ordering::Release);
     }
 
-    pub(super) fn sync(&self) -> Result<u64, Error> {
+    pub(super) fn sync(&self, limit: Option<u64>) -> Result<u64, Error> {
         self.check()?;
         let _guard = self.sync_lock.lock().unwrap_or_else(PoisonError::into_inner);
         // Another sync may have failed while this one waited for the lock.
         self.check()?;
-        let written = self.written.load(Ordering::Acquire);
+        let written = self.written.load(Ordering::Acquire).min(limit.unwrap_or(u64::MAX));
         if let Some(behind) = &self.behind {
             behind.store_up_to(written).inspect_err(|error| self.stop_if_fatal(error))?;
         }
@@ -158,7 +179,8 @@ impl SyncState {
             None => return Ok(self.durable.load(Ordering::Acquire)),
         };
         if self.backing == Backing::File {
-            self.sync_files(&job).inspect_err(|error| self.stop_if_fatal(error))?;
+            self.sync_files(&job, limit.map(|_| written))
+                .inspect_err(|error| self.stop_if_fatal(error))?;
         }
         Ok(self.mark_durable(&job))
     }
@@ -168,7 +190,7 @@ impl SyncState {
     fn take_job(&self, written: u64) -> Option<SyncJob> {
         let mut state = self.lock();
         let durable = self.durable.load(Ordering::Acquire);
-        if written == durable && state.closed.is_empty() && !state.names_changed {
+        if written <= durable && state.closed.is_empty() && !state.names_changed {
             return None;
         }
         Some(SyncJob {
@@ -179,16 +201,15 @@ impl SyncState {
         })
     }
 
-    fn sync_files(&self, job: &SyncJob) -> Result<(), Error> {
+    fn sync_files(&self, job: &SyncJob, below: Option<u64>) -> Result<(), Error> {
         for segment in &job.closed {
-            segment.file.sync_data().map_err(Error::sync(&segment.path))?;
+            segment.sync(None)?;
         }
         if job.names_changed {
             let synced = self.storage.sync_directory(&self.directory);
             synced.map_err(Error::sync(&self.directory))?;
         }
-        let current = &job.current;
-        current.file.sync_data().map_err(Error::sync(&current.path))
+        job.current.sync(below)
     }
 
     fn mark_durable(&self, job: &SyncJob) -> u64 {

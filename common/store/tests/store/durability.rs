@@ -7,6 +7,29 @@ use store::{Durable, DurableFacts, Error, LogKind, SimDisk, SnapshotFacts, Snaps
 use crate::bench::*;
 
 #[test]
+fn a_sync_up_to_an_earlier_frame_keeps_that_frame_and_leaves_later_ones_alone() {
+    let disk = SimDisk::new();
+    let (mut writer, _) = open(&disk).unwrap();
+    let syncer = writer.syncer();
+    let mut ends = Vec::new();
+    let mut later_frames_lost = 0;
+    for sequence in 1..=300 {
+        ends.push(writer.append(&meta(sequence), &[sequence as u8; 300]));
+        writer.write().unwrap();
+        // Now and then that frame is in an earlier segment, or is durable already.
+        let position = ends[ends.len().saturating_sub(2 + sequence as usize % 5)];
+        let durable = syncer.sync_up_to(position).unwrap();
+        assert!(durable >= position && ends.contains(&durable));
+        let tail = open_durable(&disk.cut(sequence), durable).unwrap().1.tail;
+        assert!(tail.position >= durable, "frame {sequence}");
+        later_frames_lost += u64::from(tail.sequence < sequence);
+    }
+    assert!(later_frames_lost > 0);
+    syncer.sync().unwrap();
+    assert_eq!(last_sequence(&disk.cut(0)), 300);
+}
+
+#[test]
 fn what_a_syncer_reports_survives_a_cut_also_over_roll_overs() {
     let disk = SimDisk::new();
     let (mut writer, _) = open(&disk).unwrap();
