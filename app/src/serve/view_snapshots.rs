@@ -175,8 +175,8 @@ impl ViewSnapshots {
         };
         let mut venue = Vec::new();
         engine.describe(&mut venue);
-        let parts =
-            [history.market, history.accounts.serialize(), order_counts, books, fix_sessions];
+        let market = history.market.serialize();
+        let parts = [market, history.accounts.serialize(), order_counts, books, fix_sessions];
         SavedViews::write(&self.data, facts, parts, &venue, history.files.as_ref())
     }
 

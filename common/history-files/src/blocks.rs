@@ -12,7 +12,13 @@ pub(crate) const BLOCK_BYTES: usize = 8 << 10;
 #[derive(Clone)]
 pub(crate) enum Block {
     Heap(Vec<u8>),
-    Stored { file: Arc<HistoryFile>, offset: u32, length: u32 },
+    /// On the heap, and shared with a snapshot that is being written.
+    Frozen(Arc<Vec<u8>>),
+    Stored {
+        file: Arc<HistoryFile>,
+        offset: u32,
+        length: u32,
+    },
 }
 
 impl Block {
@@ -22,13 +28,14 @@ impl Block {
     pub(crate) fn bytes(&self) -> &[u8] {
         match self {
             Block::Heap(bytes) => bytes,
+            Block::Frozen(bytes) => bytes,
             Block::Stored { file, offset, length } => file.bytes(*offset, *length),
         }
     }
 
     pub(crate) fn file(&self) -> Option<&Arc<HistoryFile>> {
         match self {
-            Block::Heap(_) => None,
+            Block::Heap(_) | Block::Frozen(_) => None,
             Block::Stored { file, .. } => Some(file),
         }
     }
@@ -94,16 +101,27 @@ impl Blocks {
         }
     }
 
-    /// Returns the last block for appending. A snapshot may have moved it into a file.
+    /// Returns the last block for appending. A snapshot may have frozen it, or moved it into a file.
     #[inline]
     pub(crate) fn tail_mut(&mut self) -> &mut Vec<u8> {
-        if self.tail.file().is_some() {
+        if !matches!(self.tail, Block::Heap(_)) {
             self.tail = Block::Heap(self.tail.bytes().to_vec());
         }
         match &mut self.tail {
             Block::Heap(bytes) => bytes,
-            Block::Stored { .. } => unreachable!("the block was just copied to the heap"),
+            _ => unreachable!("the block was just copied to the heap"),
         }
+    }
+
+    /// Returns a copy that shares the last block.
+    pub(crate) fn freeze(&mut self) -> Blocks {
+        self.drop_evicted();
+        if let Block::Heap(bytes) = &mut self.tail
+            && !bytes.is_empty()
+        {
+            self.tail = Block::Frozen(Arc::new(std::mem::take(bytes)));
+        }
+        self.clone()
     }
 
     /// Begins the next block. Call it when the last one is full.

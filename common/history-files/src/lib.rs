@@ -20,5 +20,5 @@ pub use blocks::Blocks;
 pub use file::{FILE_BYTES_MAX, FileEntry};
 pub use row_list::{Row, RowList};
 pub use saved_files::{SavedFiles, remove_unlisted};
-pub use saved_lists::{SavedLists, save_lists};
+pub use saved_lists::{FrozenLists, SavedLists, save_lists};
 pub use writer::{HistoryWriter, UnsyncedFiles};

@@ -23,6 +23,20 @@ const INLINE: u64 = 0;
 /// No log has this many events, and sums of such numbers cannot overflow.
 const ROWS_MAX: u64 = 1 << 60;
 
+/// Lists as they were at one moment. Another thread can save them while the originals grow.
+pub struct FrozenLists(Vec<Blocks>);
+
+impl FrozenLists {
+    pub fn of(lists: Vec<&mut Blocks>) -> FrozenLists {
+        FrozenLists(lists.into_iter().map(Blocks::freeze).collect())
+    }
+
+    /// As [`save_lists`].
+    pub fn save(mut self, records: Vec<u8>) -> Vec<u8> {
+        save_lists(&mut Vec::from_iter(&mut self.0), records)
+    }
+}
+
 /// Returns the places of the lists' blocks, followed by the other records of the views.
 pub fn save_lists(lists: &mut [&mut Blocks], mut records: Vec<u8>) -> Vec<u8> {
     let mut out = FORMAT.to_le_bytes().to_vec();
@@ -46,9 +60,9 @@ fn save_list(list: &mut Blocks, out: &mut Vec<u8>) {
     }
     for block in list.iter() {
         match block {
-            Block::Heap(bytes) => {
+            Block::Heap(_) | Block::Frozen(_) => {
                 out.extend(INLINE.to_le_bytes());
-                out.extend_from_slice(bytes);
+                out.extend_from_slice(block.bytes());
             }
             Block::Stored { file, offset, .. } => {
                 out.extend(file.number.to_le_bytes());

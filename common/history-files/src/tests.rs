@@ -60,7 +60,7 @@ impl Model {
         let entries =
             files.sync(&SnapshotFacts { identity, sequence: self.pushed, ..Default::default() })?;
         remove_unlisted(&self.folder, &entries, files.next_number)?;
-        Ok((save_lists(&mut lists, b"records".to_vec()), entries))
+        Ok((FrozenLists::of(lists).save(b"records".to_vec()), entries))
     }
 
     fn save(&mut self) -> Snapshot {
@@ -101,6 +101,29 @@ impl Model {
         files.sort();
         files
     }
+}
+
+#[test]
+fn a_snapshot_includes_the_partial_blocks_that_it_does_not_write_and_later_ones_write_them() {
+    const LISTS: usize = 350;
+    let folder = tempfile::tempdir().unwrap();
+    let mut model = Model::new(folder.path(), &[1_000; LISTS]);
+    (0..LISTS).for_each(|list| model.push(list, 80));
+    let snapshot = model.save();
+    assert!(snapshot.0.len() > 1 << 20);
+    assert!(model.load(&snapshot).is_empty());
+    model.check();
+
+    let frozen = FrozenLists::of(model.lists.iter_mut().map(RowList::blocks).collect());
+    model.push(LISTS - 1, 100);
+    model.check();
+    assert!(frozen.save(b"records".to_vec()) == snapshot.0, "it saw a later row");
+
+    model.save();
+    let snapshot = model.save();
+    assert!(snapshot.0.len() < 100 * LISTS);
+    assert!(model.load(&snapshot).is_empty());
+    model.check();
 }
 
 #[test]

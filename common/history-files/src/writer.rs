@@ -7,6 +7,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rustc_hash::FxHashMap;
 use store::{Disk, SnapshotFacts, Storage};
 
 use crate::blocks::{BLOCK_BYTES, Block, Blocks};
@@ -16,6 +17,9 @@ use crate::file::{
 
 /// Blocks are written in batches of this size, which stay in the CPU cache.
 const BATCH_BYTES: usize = 256 << 10;
+/// A snapshot writes at most this much of the blocks that are not full, because queries wait meanwhile. It includes the
+/// others in the saved views.
+const PARTIAL_BYTES_MAX: usize = 1 << 20;
 /// The files may take twice the size of their live blocks, and this many files more.
 const SPARE_FILES: usize = 2;
 /// Emptying a file copies up to half of it. More than one at a time lets the writer catch up.
@@ -69,8 +73,11 @@ impl HistoryWriter {
         let mut blocks = Vec::new();
         for list in lists {
             if emptied.is_empty() {
-                let stored = list.full.iter().rposition(|block| block.file().is_some());
-                blocks.extend(list.full.range_mut(stored.map_or(0, |last| last + 1)..));
+                // Most lists have no new block.
+                if list.full.back().is_some_and(|newest| newest.file().is_none()) {
+                    let stored = list.full.iter().rposition(|block| block.file().is_some());
+                    blocks.extend(list.full.range_mut(stored.map_or(0, |last| last + 1)..));
+                }
             } else {
                 let full = list.full.iter_mut();
                 blocks.extend(full.filter(|block| block.file().is_none() || is_emptied(block)));
@@ -80,14 +87,25 @@ impl HistoryWriter {
         self.write_all(&mut blocks)
     }
 
-    /// Writes everything that is on the heap, before the lists are saved.
+    /// Writes what is on the heap, before the lists are saved: all full blocks, and the smallest of the others.
     pub fn store_all(&mut self, lists: &mut [&mut Blocks]) -> io::Result<()> {
         self.current.take_if(|(_, file)| file.state().has_failed);
         self.checks_files = true;
         self.store(lists)?;
-        let blocks = lists.iter_mut().flat_map(|list| list.full.iter_mut().chain([&mut list.tail]));
-        let on_heap = blocks.filter(|block| block.file().is_none() && !block.bytes().is_empty());
-        self.write_all(&mut Vec::from_iter(on_heap))
+        let is_on_heap = |block: &&mut Block| block.file().is_none() && !block.bytes().is_empty();
+        let mut blocks = Vec::new();
+        let mut tails = Vec::new();
+        for list in lists {
+            blocks.extend(list.full.iter_mut().filter(is_on_heap));
+            tails.extend(Some(&mut list.tail).filter(is_on_heap));
+        }
+        tails.sort_by_cached_key(|tail| tail.bytes().len());
+        let mut bytes = 0;
+        blocks.extend(tails.into_iter().take_while(|tail| {
+            bytes += tail.bytes().len();
+            bytes <= PARTIAL_BYTES_MAX
+        }));
+        self.write_all(&mut blocks)
     }
 
     /// Returns the files that a snapshot of these lists names. From now on only [`crate::remove_unlisted`] removes
@@ -96,12 +114,9 @@ impl HistoryWriter {
         let used = lists.iter().flat_map(|list| list.iter()).filter_map(Block::file);
         // The current file may get more blocks, so it must stay even if it has no live block now.
         let current = self.current.as_ref().map(|(_, file)| file);
-        let mut by_number = BTreeMap::new();
-        for file in used.chain(current) {
-            by_number.insert(file.number, file);
-        }
+        let by_number = FxHashMap::from_iter(used.chain(current).map(|file| (file.number, file)));
         let mut files = Vec::new();
-        for file in by_number.into_values() {
+        for file in BTreeMap::from_iter(by_number).into_values() {
             let mut state = file.state();
             state.temporary_path = None;
             files.push((Arc::clone(file), state.entry));
@@ -117,7 +132,7 @@ impl HistoryWriter {
         if !self.checks_files {
             return BTreeSet::new();
         }
-        let mut files = BTreeMap::new();
+        let mut files = FxHashMap::default();
         for block in lists.iter().flat_map(|list| list.iter()) {
             if let Some(file) = block.file() {
                 let (_, live_bytes) = files.entry(file_id(file)).or_insert((file, 0));

@@ -1,5 +1,6 @@
 //! The table of orders by id. More orders are open than fit in a CPU cache, so it touches little memory.
 
+use std::hint::black_box;
 use std::sync::Arc;
 
 use protocol::OrderId;
@@ -91,8 +92,13 @@ impl Orders {
     }
 
     pub(crate) fn freeze(&self) -> FrozenOrders {
-        let pages = self.shards.iter().flatten();
-        FrozenOrders(pages.map(|(number, page)| (*number, Arc::clone(&page.orders))).collect())
+        let mut pages = Vec::with_capacity(self.shards.iter().map(FxHashMap::len).sum());
+        for shard in &self.shards {
+            // Plain reads wait for memory together, and the atomic increments below would wait one by one.
+            black_box(shard.values().map(|page| Arc::strong_count(&page.orders)).sum::<usize>());
+            pages.extend(shard.iter().map(|(number, page)| (*number, Arc::clone(&page.orders))));
+        }
+        FrozenOrders(pages)
     }
 
     pub(crate) fn remove(&mut self, id: OrderId) {

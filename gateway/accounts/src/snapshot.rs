@@ -2,7 +2,7 @@
 //! balances and order lists, the keys, and the open orders. An order may come anywhere after its account. The history is
 //! in lists of rows ([`history_files::save_lists`]). Up to version 0.4 it was among the records, which are still read.
 
-use history_files::{Row, RowList, SavedFiles, SavedLists, save_lists};
+use history_files::{FrozenLists, Row, RowList, SavedFiles, SavedLists};
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX};
 use protocol::event::{
     AccountDefined, BalanceChanged, BnbBurnSet, FeesSet, KeyAdded, MatchPrevented, OrderAmended,
@@ -131,7 +131,7 @@ struct LoadedOrders {
 
 /// The accounts as of one command. The open orders are most of the work, so another thread can serialize those.
 pub struct FrozenAccounts {
-    lists: Vec<u8>,
+    lists: FrozenLists,
     records: Writer,
     orders: FrozenOrders,
 }
@@ -145,9 +145,7 @@ impl FrozenAccounts {
                 save_order(&mut records, order);
             }
         });
-        let mut bytes = records.finish(FORMAT);
-        bytes.splice(..0, lists);
-        bytes
+        lists.save(records.finish(FORMAT))
     }
 }
 
@@ -159,7 +157,7 @@ impl Accounts {
 
     /// Takes what [`Accounts::save`] would write now.
     pub fn freeze(&mut self) -> FrozenAccounts {
-        let lists = save_lists(&mut self.history_lists(), Vec::new());
+        let lists = FrozenLists::of(self.history_lists());
         FrozenAccounts { lists, records: self.save_records(), orders: self.orders.freeze() }
     }
 

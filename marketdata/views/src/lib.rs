@@ -64,6 +64,7 @@ pub use protocol::saved::LoadError;
 pub use reference::{Bucket, Reference};
 pub use signal_history::{SignalHistory, SignalSample};
 pub use signals::{BestLevels, LevelBook, ObiDepth, ObiDepths, Signals};
+pub use snapshot::FrozenMarket;
 pub use ticker::{AveragePrice, Ticker, WINDOW_MAX_NS};
 pub use trades::{AggregateTrade, TradeRow, Trades};
 

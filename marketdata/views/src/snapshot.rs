@@ -15,7 +15,7 @@ use crate::past::saved::{PastBarState, PastSeriesState, PastState};
 use crate::reference::Bucket;
 use crate::stops::Stop;
 use crate::trades::{AggregateTrade, TradeRow};
-use history_files::{SavedFiles, SavedLists, save_lists};
+use history_files::{FrozenLists, SavedFiles, SavedLists};
 use protocol::event::{
     AssetDefined, BookChanged, DelistingScheduled, InstrumentDefined, InstrumentDelisted,
     SyntheticHistorySet, TradingRulesSet,
@@ -131,15 +131,36 @@ record! { 0x038b, length 25,
 /// ratio from three times this. Their unfinished seconds count down from `CURRENT_SECOND`.
 const SERIES_STEP: u8 = 64;
 
+/// The market as of one command, for another thread to serialize.
+pub struct FrozenMarket {
+    lists: FrozenLists,
+    records: Vec<u8>,
+}
+
+impl FrozenMarket {
+    /// Returns the bytes that [`Market::load`] reads.
+    pub fn serialize(self) -> Vec<u8> {
+        self.lists.save(self.records)
+    }
+}
+
 impl Market {
     /// All views as bytes; [`Market::load`] reads them.
     pub fn save(&mut self) -> Vec<u8> {
+        self.freeze().serialize()
+    }
+
+    /// Takes what [`Market::save`] would write now.
+    pub fn freeze(&mut self) -> FrozenMarket {
         let mut writer = Writer::default();
         for (asset, name) in self.all_assets() {
             writer.write(&AssetDefined { asset, name: *name });
         }
         self.all_instruments().for_each(|it| instrument(&mut writer, it));
-        save_lists(&mut self.history_lists(), writer.finish(FORMAT))
+        FrozenMarket {
+            lists: FrozenLists::of(self.history_lists()),
+            records: writer.finish(FORMAT),
+        }
     }
 
     /// Reads what [`Market::save`] wrote. A shorter history keeps the newest.

@@ -4,7 +4,7 @@ use std::io;
 
 use accounts::{Accounts, FrozenAccounts};
 use history_files::{Blocks, HistoryWriter, UnsyncedFiles};
-use marketdata::Market;
+use marketdata::{FrozenMarket, Market};
 use tracing::{info, warn};
 
 /// The events between two writes. Their rows take about a megabyte.
@@ -22,7 +22,7 @@ pub struct HistoryStorage {
 
 /// The market and the accounts as of one command, and the files that they refer to.
 pub struct SavedHistory {
-    pub market: Vec<u8>,
+    pub market: FrozenMarket,
     pub accounts: FrozenAccounts,
     pub files: Option<UnsyncedFiles>,
 }
@@ -63,7 +63,7 @@ impl HistoryStorage {
         }
     }
 
-    /// Writes all blocks, and returns the files that a snapshot must name.
+    /// Writes the blocks that a snapshot does not include, and returns the files that a snapshot must name.
     pub(super) fn store_all(
         &mut self,
         market: &mut Market,

@@ -118,12 +118,12 @@ impl Views {
         }
     }
 
-    /// Writes all history to its files, and serializes the rest. Call it between commands. History that cannot be
-    /// written is serialized too.
+    /// Writes history to its files, and freezes the rest for a snapshot. Call it between commands. History that cannot
+    /// be written is frozen too.
     pub fn save_history(&mut self) -> SavedHistory {
         let Views { history_storage, market, accounts, .. } = self;
         let files = history_storage.as_mut().map(|storage| storage.store_all(market, accounts));
-        SavedHistory { market: market.save(), accounts: accounts.freeze(), files }
+        SavedHistory { market: market.freeze(), accounts: accounts.freeze(), files }
     }
 
     /// Applies one event of a command.
