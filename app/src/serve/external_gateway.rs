@@ -14,11 +14,11 @@ use gateway_core::{Role, WakeSignal};
 use node::StageTimes;
 use node::seal::Sealer;
 use node::venue::VenueState;
+use node_link::NodeLink;
 use store::runtime::StatusWord;
 use tracing::{info, warn};
 
 use super::gateway_thread::{GatewayThread, JoinedGateway, gateway_options};
-use super::link::NodeLink;
 use super::port::Port;
 use super::read_models::{self, ReadModels};
 use super::ready_file::{remove_ready_file, write_ready_file};

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Result, anyhow, ensure};
 use bus::{EventReader, FeedReader, Readers, Slot};
 use certify::text::shell_word;
 use config::Durability;
@@ -21,19 +21,16 @@ use inspect::fault_hits;
 use marketdata::Past;
 use node::seal::Sealer;
 use node::venue::VenueState;
+use node_link::{EventLog, FeedLog, NodeLink, SlotLink};
 use parking_lot::Mutex;
 use protocol::command::Origin;
 use sdk::Credentials;
 use store::Lock;
-use tokio::io::AsyncReadExt;
-use tokio::net::TcpListener;
-use tokio::net::unix::pipe;
 use tokio::sync::watch;
 
 use super::bots::Bots;
 use super::demo_tls::{self, Ed25519Key};
 use super::fix_ports::{self, FixAddresses};
-use super::link::{self, EventLog, FeedLog, NodeLink, SlotLink};
 use super::port::{FallbackThread, Port};
 use super::read_models::ReadModels;
 use super::sources::is_mirrored;
@@ -80,7 +77,7 @@ impl JoinedGateway {
         }
         let options = gateway_options(start);
         let limits = Limits::after(&options, &views.rate_limits, &views.order_counts);
-        let shared = SharedState::new(options, Arc::clone(&views.host), limits, link::now);
+        let shared = SharedState::new(options, Arc::clone(&views.host), limits, node_link::now);
         let mut shared = shared.map_err(|it| anyhow!(it))?;
         shared.history =
             Some(history_pool::link(start.data(), &start.config.local.report, &node, &readers)?);
@@ -174,7 +171,10 @@ impl GatewayThread {
         let gateway = Arc::downgrade(&apis.gateway);
         let queue = Arc::downgrade(&apis.gateway.views().queue);
         let view_thread = ViewThread { queue, fix: Arc::downgrade(&apis.fix) };
-        let thread = spawn("orders", move || run(apis, faults, listener, fix, wake_pipe))?;
+        let thread = spawn("orders", move || {
+            gateway::server::run(&apis, faults, listener, fix, wake_pipe)?;
+            Ok(apis)
+        })?;
         let bots = match (&start.demo, &demo) {
             (Some(venue), Some((keys, _))) if start.runs_bots() => {
                 let mut venue = venue.clone();
@@ -391,33 +391,4 @@ fn fault_injection(start: &Startup<'_>, apis: &Apis) -> Result<Arc<Faults>> {
     };
     Faults::new(Arc::clone(&apis.spot), Arc::clone(&apis.futures), settings)
         .map_err(|it| anyhow!(it))
-}
-
-fn run(
-    apis: Apis,
-    faults: Option<Arc<Faults>>,
-    listener: std::net::TcpListener,
-    fix: Vec<(gateway_fix::Role, std::net::TcpListener)>,
-    wake_pipe: Option<OwnedFd>,
-) -> Result<Apis> {
-    gateway::server::with_threads(&apis.gateway.options, async |threads| {
-        if let Some(wake_pipe) = wake_pipe {
-            tokio::spawn(forward_wake_ups(
-                pipe::Receiver::from_owned_fd(wake_pipe)?,
-                Arc::clone(&apis.gateway),
-            ));
-        }
-        let fix = fix.into_iter().map(|(role, it)| anyhow::Ok((role, TcpListener::from_std(it)?)));
-        let (listener, fix) = (TcpListener::from_std(listener)?, fix.collect::<Result<_>>()?);
-        gateway::server::serve(&apis, faults, threads, listener, fix).await?;
-        anyhow::Ok(())
-    })
-    .context("cannot start the gateway's threads")??;
-    Ok(apis)
-}
-
-async fn forward_wake_ups(mut wake_pipe: pipe::Receiver, gateway: Arc<Gateway>) {
-    while let Ok(1..) = wake_pipe.read(&mut [0; 256]).await {
-        gateway.order_threads.iter().for_each(|thread| thread.wake_signal.wake());
-    }
 }

@@ -9,11 +9,11 @@ use anyhow::{Result, ensure};
 use cli_support::Signals;
 use node::seal::Sealer;
 use node::{Node, PreparedLinks, RunningNode};
+use node_link::NodeLink;
 use tracing::error;
 
 use super::gateway_thread::gateway_options;
 use super::host;
-use super::link::NodeLink;
 use super::port::Port;
 use super::start::Startup;
 use crate::commands::threads;

@@ -16,11 +16,11 @@ use gateway_core::state::{HistoryError, HistoryLink, HistoryStore};
 use history::read::history::History;
 use history::{Target, read};
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
+use node_link::NodeLink;
 use protocol::command::AccountName;
 use protocol::instrument::Symbol;
 use protocol::{AccountId, Price, Stamp};
 
-use super::link::NodeLink;
 use crate::report::target;
 
 /// The number of queries that run concurrently.

@@ -17,6 +17,7 @@ use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, Inli
 use mirror::MirrorStatus;
 use node::seal::Sealer;
 use node::{NodeHandle, Site, StageTimes};
+use node_link::{NodeLink, now};
 use protocol::{ApiKey, Sequence};
 use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
@@ -24,7 +25,6 @@ use status::{ClusterState, CommandTimes, FanoutState, Promotion, SiteRole, SiteS
 use store::{CursorKind, Disk, descriptors};
 
 use super::itch_feed::ItchMetrics;
-use super::link::{NodeLink, now};
 use super::performance::PerformanceReader;
 use super::start::Startup;
 

@@ -14,12 +14,12 @@ use fanout::FanoutMetrics;
 use gateway_core::{Host, WakeSignal};
 use node::seal::Sealer;
 use node::{Node, PreparedLinks, RunningNode, SnapshotObserver, StageTimes, StandbyLinks};
+use node_link::NodeLink;
 use store::SnapshotFacts;
 use store::runtime::Watch;
 
 use super::gateway_thread::gateway_options;
 use super::host;
-use super::link::NodeLink;
 use super::start::Startup;
 use super::view_snapshots::ViewSnapshots;
 use crate::commands::threads;

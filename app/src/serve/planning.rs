@@ -14,7 +14,7 @@ use tracing::info;
 use super::demo_tls::Ed25519Key;
 use super::sources::is_mirrored;
 use super::start::Startup;
-use super::{demo, link, source_change};
+use super::{demo, source_change};
 use crate::demo_account;
 use crate::generated::plan::{self as generated, GeneratedBooks};
 use crate::markets::instruments;
@@ -121,7 +121,7 @@ impl Startup<'_> {
             demo: demo.map(|demo| (demo, &self.demo_market)),
             mirrored,
             is_recorded: recorded_from.is_some(),
-            now: recorded_from.unwrap_or_else(link::now),
+            now: recorded_from.unwrap_or_else(node_link::now),
         };
         let (mut commands, books) = planner.plan();
         let played = mirrored.iter().zip(sources.iter().flat_map(|sources| &sources.models));

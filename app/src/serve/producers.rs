@@ -9,12 +9,12 @@ use config::START_SLOT;
 use history_files::HistoryWriter;
 use node::Node;
 use node::venue::{self, VenueState};
+use node_link::NodeLink;
 use protocol::Command;
 
 use super::cluster::ViewLoader;
 use super::early::EarlyViews;
 use super::gateway_thread::{JoinedGateway, gateway_options};
-use super::link::NodeLink;
 use super::mirroring::{JoinedMirrors, MirrorSlot};
 use super::pending_changes::PendingChanges;
 use super::pipeline::Pipeline;

@@ -1,8 +1,9 @@
 //! The gateway's server on one port: its threads and its routes.
 
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{io, thread};
+use std::{io, net, thread};
 
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -22,6 +23,7 @@ use gateway_faults::{Faults, LaneListeners, ServeLane};
 use gateway_fix::Fix;
 use gateway_fix::metrics::Metrics;
 use tokio::net::TcpListener;
+use tokio::net::unix::pipe;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -40,9 +42,35 @@ pub fn runtime() -> io::Result<Runtime> {
     Builder::new_current_thread().event_interval(8).enable_all().build()
 }
 
-/// Starts the gateway's threads, and runs `main` on the calling thread, which is the first order thread. The others
-/// end when it returns.
-pub fn with_threads<T>(options: &Options, main: impl AsyncFnOnce(Threads) -> T) -> io::Result<T> {
+/// Runs the gateway until it is stopped and has drained. The calling thread becomes the first order thread.
+///
+/// `faults` is `None` unless fault injection is enabled. `wake_pipe` becomes readable when a node in another process
+/// wakes the gateway. The listeners must not block.
+pub fn run(
+    apis: &Apis,
+    faults: Option<Arc<Faults>>,
+    listener: net::TcpListener,
+    fix_ports: Vec<(gateway_fix::Role, net::TcpListener)>,
+    wake_pipe: Option<OwnedFd>,
+) -> io::Result<()> {
+    let served = with_threads(&apis.gateway.options, async |threads| {
+        if let Some(wake_pipe) = wake_pipe {
+            let wake_pipe = pipe::Receiver::from_owned_fd(wake_pipe)?;
+            tokio::spawn(tasks::forward_wake_ups(wake_pipe, Arc::clone(&apis.gateway)));
+        }
+        let mut fix = Vec::new();
+        for (role, listener) in fix_ports {
+            fix.push((role, TcpListener::from_std(listener)?));
+        }
+        let listener = TcpListener::from_std(listener)?;
+        serve(apis, faults, threads, listener, fix).await.map_err(io::Error::other)
+    });
+    served
+        .map_err(|error| io::Error::other(format!("cannot start the gateway's threads: {error}")))?
+}
+
+/// Starts the gateway's threads, and runs `main` on the calling thread. The others end when it returns.
+fn with_threads<T>(options: &Options, main: impl AsyncFnOnce(Threads) -> T) -> io::Result<T> {
     let runtimes = |count| (0..count).map(|_| runtime()).collect::<io::Result<Vec<_>>>();
     // They outlive all threads, because a task may use the timers of a thread that it has left.
     let (orders, views, writers) =
@@ -66,11 +94,10 @@ pub fn with_threads<T>(options: &Options, main: impl AsyncFnOnce(Threads) -> T) 
     })
 }
 
-/// Serves until the gateway is stopped, then drains. It must run on the first order thread. `faults` is `None` unless
-/// fault injection is enabled.
+/// Serves until the gateway is stopped, then drains. It must run on the first order thread.
 ///
 /// Errors: reading the event log has failed.
-pub async fn serve(
+async fn serve(
     apis: &Apis,
     faults: Option<Arc<Faults>>,
     threads: Threads,

@@ -9,6 +9,8 @@ use gateway_core::state::venues::LogState;
 use gateway_core::wire::fairness::TIME_SLICE;
 use gateway_core::{EventLogError, Gateway};
 use protocol::ids::SECOND_NS;
+use tokio::io::AsyncReadExt;
+use tokio::net::unix::pipe;
 use tokio::runtime::Handle;
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{Instant, sleep, timeout};
@@ -53,6 +55,13 @@ pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLog
                     .await
             }
         }
+    }
+}
+
+/// Wakes the order threads whenever a node in another process writes to the pipe.
+pub(crate) async fn forward_wake_ups(mut wake_pipe: pipe::Receiver, gateway: Arc<Gateway>) {
+    while let Ok(1..) = wake_pipe.read(&mut [0; 256]).await {
+        gateway.order_threads.iter().for_each(|thread| thread.wake_signal.wake());
     }
 }
 

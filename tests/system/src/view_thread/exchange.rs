@@ -1,5 +1,6 @@
 //! A gateway with all its threads in this process, over an engine without a log on disk.
 
+use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
 use std::thread::{self, JoinHandle};
@@ -7,7 +8,7 @@ use std::time::Duration;
 
 use engine::{Engine, RULES_VERSION};
 use gateway::Apis;
-use gateway::server::{serve, with_threads};
+use gateway::server::run;
 use gateway_core::state::ViewCore;
 use gateway_core::state::link::EventCallback;
 use gateway_core::testing::{NOW, host, shared};
@@ -19,7 +20,6 @@ use protocol::{Bytes, Command, Envelope, Event, KeyKind, Origin, Sequenced, Text
 use sdk::{Credentials, Socket};
 use serde_json::json;
 use story::StoryParser;
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 pub(super) const ORDER_THREADS: usize = 3;
@@ -144,14 +144,11 @@ impl Exchange {
         let (stop, stopping) = watch::channel(false);
         let gateway = Arc::new(Gateway::new(views, links.collect(), stopping));
         let apis = Apis::register(Arc::clone(&gateway), SessionStore::new(1)).unwrap();
-        let (bound, address) = channel();
-        let run = async move |threads| {
-            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-            bound.send(listener.local_addr().unwrap()).unwrap();
-            serve(&apis, None, threads, listener, Vec::new()).await.unwrap();
-        };
-        let thread = Some(thread::spawn(move || with_threads(&options, run).unwrap()));
-        Exchange { node: link.node, gateway, address: address.recv().unwrap(), stop, thread }
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        listener.set_nonblocking(true).unwrap();
+        let address = listener.local_addr().unwrap();
+        let thread = thread::spawn(move || run(&apis, None, listener, Vec::new(), None).unwrap());
+        Exchange { node: link.node, gateway, address, stop, thread: Some(thread) }
     }
 
     /// Opens a session of alice on each order thread, which get connections in turn.

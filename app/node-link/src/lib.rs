@@ -1,4 +1,5 @@
-//! The gateway's connection to the node, through a slot.
+//! The gateway's connection to the node, through a slot. Every order passes it, so it is a crate of its own, which is
+//! optimized for speed while `app` is not.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -20,7 +21,7 @@ const BUSY_INLINE_MAX: u64 = 8;
 
 /// The gateway's node, in this process or in another one.
 #[derive(Clone)]
-pub(super) enum NodeLink {
+pub enum NodeLink {
     InProcess(NodeHandle),
     /// A single node in another process.
     External {
@@ -30,14 +31,14 @@ pub(super) enum NodeLink {
 }
 
 impl NodeLink {
-    pub(super) fn cursors(&self) -> &CursorsReader {
+    pub fn cursors(&self) -> &CursorsReader {
         match self {
             NodeLink::InProcess(node) => &node.cursors,
             NodeLink::External { bus, .. } => &bus.readers.cursors,
         }
     }
 
-    pub(super) fn is_running(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         match self {
             NodeLink::InProcess(node) => node.is_running(),
             NodeLink::External { bus, .. } => bus.is_open(),
@@ -45,7 +46,7 @@ impl NodeLink {
     }
 
     /// Whether the node of an attached gateway, or another node of the cluster, writes a history database.
-    pub(super) fn has_history_database(&self) -> bool {
+    pub fn has_history_database(&self) -> bool {
         match self {
             NodeLink::InProcess(node) => {
                 node.cluster_view().is_some_and(|it| !it.history_databases.is_empty())
@@ -55,7 +56,7 @@ impl NodeLink {
     }
 
     #[inline]
-    pub(super) fn site_role(&self) -> SiteRole {
+    pub fn site_role(&self) -> SiteRole {
         match self {
             NodeLink::InProcess(node) => node.site_role(),
             NodeLink::External { bus, .. } if bus.control.read(StatusWord::Fenced) != 0 => {
@@ -70,7 +71,7 @@ impl NodeLink {
         self.is_low_on_space() || matches!(self, NodeLink::InProcess(node) if node.is_split())
     }
 
-    pub(super) fn is_low_on_space(&self) -> bool {
+    pub fn is_low_on_space(&self) -> bool {
         match self {
             NodeLink::InProcess(node) => node.is_low_on_space(),
             NodeLink::External { bus, .. } => bus.is_low_on_space(),
@@ -79,7 +80,7 @@ impl NodeLink {
 }
 
 /// A reader of the event log, as a thread of the gateway sees it.
-pub(super) struct EventLog(pub(super) EventReader);
+pub struct EventLog(pub EventReader);
 
 impl EventLink for EventLog {
     fn published(&self) -> u64 {
@@ -100,9 +101,9 @@ impl EventLink for EventLog {
 
 /// The gateway's slot, as one order thread sees it. All of them share the slot, so the log does not depend on their
 /// number.
-pub(super) struct SlotLink {
+pub struct SlotLink {
     /// Whether it passes state hashes to the node, which compares them with those of other nodes.
-    pub(super) reports_hashes: bool,
+    pub reports_hashes: bool,
     slot: Arc<Mutex<Slot<()>>>,
     origin: Origin,
     events: EventLog,
@@ -118,7 +119,7 @@ pub(super) struct SlotLink {
 
 impl SlotLink {
     /// `stamp` is that of the newest command that was read.
-    pub(super) fn new(
+    pub fn new(
         slot: Arc<Mutex<Slot<()>>>,
         events: EventLog,
         node: NodeLink,
@@ -245,7 +246,7 @@ fn in_log_time(deadline: Stamp, ahead: i128) -> Stamp {
 }
 
 /// The log of a feed in the same data folder, whichever process writes it.
-pub(super) struct FeedLog(pub(super) FeedReader);
+pub struct FeedLog(pub FeedReader);
 
 impl FeedLink for FeedLog {
     fn poll(
@@ -265,7 +266,7 @@ impl FeedLink for FeedLog {
 }
 
 /// The wall clock, which log time follows.
-pub(super) fn now() -> Stamp {
+pub fn now() -> Stamp {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     Stamp(u64::try_from(since.as_nanos()).unwrap_or(u64::MAX))
 }
