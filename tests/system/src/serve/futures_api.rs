@@ -118,6 +118,39 @@ fn a_futures_batch_has_a_result_for_each_item_and_history_survives_a_restart() {
 }
 
 #[test]
+fn the_totals_of_a_futures_account_equal_the_figures_of_its_only_wallet() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").start();
+    prepare(&server);
+    let mut trader = server.trader("demo-a");
+    limit(&mut server.trader("demo-b"), "SELL", "100").ok();
+    limit(&mut trader, "BUY", "100").ok();
+    limit(&mut trader, "BUY", "99").ok();
+    for route in ["/fapi/v2/account", "/fapi/v3/account"] {
+        let account = trader.get(route, &[]);
+        let wallet = rows(&account["assets"]).iter().find(|row| row["asset"] == "USDT").unwrap();
+        for (total, name) in [
+            ("totalInitialMargin", "initialMargin"),
+            ("totalMaintMargin", "maintMargin"),
+            ("totalWalletBalance", "walletBalance"),
+            ("totalUnrealizedProfit", "unrealizedProfit"),
+            ("totalMarginBalance", "marginBalance"),
+            ("totalPositionInitialMargin", "positionInitialMargin"),
+            ("totalOpenOrderInitialMargin", "openOrderInitialMargin"),
+            ("totalCrossWalletBalance", "crossWalletBalance"),
+            ("totalCrossUnPnl", "crossUnPnl"),
+            ("availableBalance", "availableBalance"),
+        ] {
+            assert_eq!(units(&account[total]), units(&wallet[name]), "{route}: {total}");
+        }
+        let position = units(&account["totalPositionInitialMargin"]);
+        let orders = units(&account["totalOpenOrderInitialMargin"]);
+        assert!(position > 0 && orders > 0, "{account}");
+        assert_eq!(units(&account["totalInitialMargin"]), position + orders);
+    }
+}
+
+#[test]
 fn futures_have_their_own_rate_limits_and_socket_methods() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::quiet(folder.path(), "").start();
