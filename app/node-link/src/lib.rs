@@ -177,7 +177,7 @@ impl EventLink for SlotLink {
 }
 
 impl Link for SlotLink {
-    fn send(&mut self, command: Command) -> Result<(), RingFull> {
+    fn send(&mut self, command: &mut Command) -> Result<(), RingFull> {
         if !command.may_use_reserve() && self.node.accepts_only_cancels() {
             return Err(RingFull);
         }

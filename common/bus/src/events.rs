@@ -27,10 +27,13 @@ const UNUSED_EVENT: Event =
 fn decode_next(event: &mut Event, records: &mut Records<'_>) -> Result<bool, RecordError> {
     macro_rules! frequent {
         ($($name:ident)*) => {
+            // These own no memory, so overwriting one needs no call of the destructor.
+            if !matches!(event, $(Event::$name(_))|*) {
+                *event = UNUSED_EVENT;
+            }
             match records.next_kind() {
                 $(Some($name::KIND) if let Some(record) = records.next_as() => {
-                    // Dropping the old event first would keep the new one on the stack meanwhile.
-                    drop(std::mem::replace(event, Event::$name(record)));
+                    std::mem::forget(std::mem::replace(event, Event::$name(record)));
                     return Ok(true);
                 })*
                 _ => {}

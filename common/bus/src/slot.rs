@@ -208,8 +208,8 @@ impl Slot {
 impl<R> Slot<R> {
     /// Numbers a command, sends it and wakes the node. `Full`: nothing was sent, try again later.
     #[inline]
-    pub fn send(&mut self, command: Command, deadline: Stamp) -> Result<(), Full> {
-        self.add(command, deadline)?;
+    pub fn send(&mut self, mut command: Command, deadline: Stamp) -> Result<(), Full> {
+        self.add(&mut command, deadline)?;
         self.wake();
         Ok(())
     }
@@ -217,12 +217,12 @@ impl<R> Slot<R> {
     /// As [`Slot::send`], but does not wake a sleeping node. Call [`Slot::wake`] or [`Slot::deliver`] once
     /// for the batch.
     #[inline]
-    pub fn add(&mut self, mut command: Command, deadline: Stamp) -> Result<(), Full> {
+    pub fn add(&mut self, command: &mut Command, deadline: Stamp) -> Result<(), Full> {
         let number = self.origin.number + 1;
         let envelope = command.envelope_mut();
         envelope.origin = Origin { number, ..self.origin };
         envelope.deadline = deadline;
-        self.put(&command)?;
+        self.put(command)?;
         self.origin.number = number;
         Ok(())
     }

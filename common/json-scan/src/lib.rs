@@ -10,4 +10,4 @@ mod special;
 mod tests;
 
 pub use scanner::{JsonScanner, ParseError};
-pub use special::first_special;
+pub use special::{eight_digits, first_special};

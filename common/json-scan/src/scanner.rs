@@ -49,6 +49,12 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
         self.bytes().get(self.at..).unwrap_or(&[])
     }
 
+    /// Returns the next bytes without consuming them, or `None` if fewer are left.
+    #[inline(always)]
+    pub fn ahead<const N: usize>(&self) -> Option<&'a [u8; N]> {
+        self.bytes().get(self.at..)?.first_chunk()
+    }
+
     /// Consumes bytes of [`JsonScanner::rest`] that the caller has parsed itself.
     #[inline(always)]
     pub fn advance(&mut self, count: usize) {
@@ -87,7 +93,7 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
     /// Consumes this text if it comes next, without any whitespace before it.
     #[inline(always)]
     pub fn take_text(&mut self, text: &str) -> bool {
-        let is_next = self.rest().starts_with(text.as_bytes());
+        let is_next = self.bytes().get(self.at..self.at + text.len()) == Some(text.as_bytes());
         if is_next {
             self.at += text.len();
         }
@@ -201,14 +207,13 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
         Ok((inner, is_plain))
     }
 
-    /// Skips the plain ASCII bytes of a string, eight at a time.
+    /// Skips the plain ASCII bytes of a string, 16 at a time.
     #[inline(always)]
     fn skip_plain(&mut self) {
-        while let Some(eight) = self.bytes().get(self.at..).and_then(|rest| rest.first_chunk::<8>())
-        {
-            let length = plain_ascii_length(u64::from_le_bytes(*eight));
+        while let Some(chunk) = self.ahead() {
+            let length = plain_ascii_length(chunk);
             self.at += length;
-            if length < 8 {
+            if length < chunk.len() {
                 return;
             }
         }
@@ -390,7 +395,7 @@ impl<'a, S: AsRef<[u8]> + ?Sized> JsonScanner<'a, S> {
     #[inline(always)]
     fn skip_digits(&mut self) -> usize {
         let begin = self.at;
-        if self.rest().first_chunk().is_some_and(are_digits) {
+        if self.ahead().is_some_and(are_digits) {
             self.at += 8;
         }
         while let Some(b'0'..=b'9') = self.bytes().get(self.at) {

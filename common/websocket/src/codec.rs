@@ -208,7 +208,9 @@ impl Decoder {
 
 fn message(code: u8, payload: &[u8]) -> Result<Message<'_>, InvalidFrame> {
     match code {
-        opcode::TEXT => std::str::from_utf8(payload).map(Message::Text).map_err(|_| InvalidFrame),
+        opcode::TEXT => {
+            simdutf8::basic::from_utf8(payload).map(Message::Text).map_err(|_| InvalidFrame)
+        }
         _ => Ok(Message::Binary(payload)),
     }
 }

@@ -114,7 +114,7 @@ impl Accounts {
     }
 
     pub(crate) fn futures_mut(&mut self, account: AccountId) -> Option<&mut FuturesAccount> {
-        Some(&mut self.accounts.get_mut(&account)?.futures)
+        Some(&mut self.accounts.get_mut(account)?.futures)
     }
 
     /// Applies an event if it belongs to futures. Returns `None` if it names something unknown.

@@ -13,7 +13,7 @@ impl Accounts {
     /// Also keeps the closed orders in the table of orders, so that [`Accounts::order`] finds them.
     pub fn unpacked(mut self) -> Accounts {
         self.history = History::RowsAndOrders;
-        for activity in self.accounts.values().flat_map(|account| account.activity.values()) {
+        for activity in self.accounts.iter().flat_map(|account| account.activity.values()) {
             let closed =
                 activity.closed.keys().iter().filter_map(|key| activity.closed.order(&key));
             closed.for_each(|order| self.orders.insert(order));
@@ -39,7 +39,7 @@ impl Accounts {
         if let Some(order) = self.any_order(id) {
             return Some(Cow::Borrowed(order));
         }
-        let mut activities = self.accounts.values().flat_map(|account| account.activity.values());
+        let mut activities = self.accounts.iter().flat_map(|account| account.activity.values());
         activities.find_map(|activity| activity.closed.find(id)).map(Cow::Owned)
     }
 
@@ -77,7 +77,7 @@ impl Accounts {
     #[inline]
     pub(crate) fn move_to_history(&mut self, id: OrderId, name: NameHash) {
         let Some(order) = self.orders.get(id) else { return };
-        let Some(account) = self.accounts.get_mut(&order.account) else { return };
+        let Some(account) = self.accounts.get_mut(order.account) else { return };
         let closed = &mut account.activity(order.instrument, self.retention).closed;
         closed.push(order, name);
         if self.history == History::Rows {
@@ -90,12 +90,11 @@ impl Accounts {
     /// Returns all lists of rows, by account and instrument. That order is part of the saved format.
     pub fn history_lists(&mut self) -> Vec<&mut Blocks> {
         let mut activities = Vec::new();
-        for (id, account) in &mut self.accounts {
-            let of_account = account.activity.iter_mut();
-            activities
-                .extend(of_account.map(|(instrument, activity)| ((*id, *instrument), activity)));
+        for account in self.accounts.iter_mut() {
+            let first = activities.len();
+            activities.extend(account.activity.iter_mut().map(|(id, activity)| (*id, activity)));
+            activities[first..].sort_unstable_by_key(|(instrument, _)| *instrument);
         }
-        activities.sort_unstable_by_key(|(owner, _)| *owner);
         activities.into_iter().flat_map(|(_, activity)| activity.lists()).collect()
     }
 
@@ -103,11 +102,12 @@ impl Accounts {
     /// command, whose time is `now`. Returns the accounts whose history is still shorter than it was.
     pub fn repair_history(&mut self, rebuilt: &Accounts, now: Stamp) -> Vec<AccountId> {
         let mut shortened = Vec::new();
-        for (id, account) in &mut self.accounts {
+        for account in self.accounts.iter_mut() {
             for (instrument, activity) in &mut account.activity {
-                let rebuilt = rebuilt.account(*id).and_then(|account| account.on(*instrument));
+                let rebuilt =
+                    rebuilt.account(account.id).and_then(|account| account.on(*instrument));
                 if activity.repair(rebuilt, now) {
-                    shortened.push(*id);
+                    shortened.push(account.id);
                 }
             }
         }

@@ -26,6 +26,7 @@ mod prefetch;
 mod retention;
 mod set_back;
 mod snapshot;
+mod table;
 #[cfg(test)]
 mod tests;
 
@@ -60,6 +61,7 @@ use closed::NameHash;
 use futures::contracts::Contracts;
 use index::Orders;
 use retention::push_bounded;
+use table::AccountTable;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Balance {
@@ -206,7 +208,7 @@ enum History {
 pub struct Accounts {
     retention: Kept,
     seed: usize,
-    accounts: FxHashMap<AccountId, Account>,
+    accounts: AccountTable<Account>,
     /// Without history the spot balances are here, where one is found faster, and not in the accounts.
     balances: FxHashMap<(AccountId, AssetId), Balance>,
     names: HashMap<AccountName, AccountId>,
@@ -233,7 +235,7 @@ impl Accounts {
         Accounts {
             retention,
             seed,
-            accounts: FxHashMap::default(),
+            accounts: AccountTable::new(),
             balances: FxHashMap::default(),
             names: HashMap::new(),
             keys: HashMap::with_hasher(FxSeededState::with_seed(seed)),
@@ -263,14 +265,16 @@ impl Accounts {
         let mut orders = Orders::default();
         let open = self.orders.iter().filter(|order| order.is_open());
         open.for_each(|order| orders.insert(order.clone()));
-        let lists = self.accounts.values().flat_map(|account| account.lists.iter());
+        let lists = self.accounts.iter().flat_map(|account| account.lists.iter());
         for list in lists.filter(|list| !list.is_done) {
             let legs =
                 list.legs().filter_map(|leg| self.find(list.account, list.instrument, leg.order));
             legs.for_each(|order| orders.insert(order.into_owned()));
         }
+        let mut accounts = AccountTable::new();
+        self.iter().for_each(|account| accounts.add(account.id, copy(account)));
         Accounts {
-            accounts: self.accounts.iter().map(|(id, account)| (*id, copy(account))).collect(),
+            accounts,
             balances: self
                 .iter()
                 .flat_map(|it| {
@@ -295,17 +299,17 @@ impl Accounts {
 
     #[inline]
     pub fn account(&self, id: AccountId) -> Option<&Account> {
-        self.accounts.get(&id)
+        self.accounts.get(id)
     }
 
     pub fn by_name(&self, name: &str) -> Option<&Account> {
         let name = AccountName::new(name).ok()?;
-        self.accounts.get(self.names.get(&name)?)
+        self.accounts.get(*self.names.get(&name)?)
     }
 
     /// Returns the accounts by ascending id.
     pub fn iter(&self) -> impl Iterator<Item = &Account> {
-        BTreeMap::from_iter(&self.accounts).into_values()
+        self.accounts.iter()
     }
 
     /// Returns a spot balance, also in a copy without history.
@@ -336,7 +340,7 @@ impl Accounts {
     }
 
     pub fn list(&self, account: AccountId, id: OrderListId) -> Option<&OrderList> {
-        self.accounts.get(&account)?.lists.get(id)
+        self.accounts.get(account)?.lists.get(id)
     }
 
     /// The rates of an account on an instrument (docs/internals/rules.md, §2).
@@ -401,8 +405,7 @@ impl Accounts {
             Event::OrderListDone(event) => self.order_list_done(event, stamp),
             Event::AccountDefined(event) => {
                 self.names.insert(event.name, event.account);
-                let seed = self.seed;
-                let account = self.accounts.entry(event.account).or_insert_with(|| Account {
+                let account = Account {
                     id: event.account,
                     name: event.name,
                     trade_group: 0,
@@ -410,12 +413,15 @@ impl Accounts {
                     balances: BTreeMap::new(),
                     futures: FuturesAccount::default(),
                     updated: stamp,
-                    lists: Lists::new(seed),
+                    lists: Lists::new(self.seed),
                     known_from: Stamp(0),
                     activity: FxHashMap::default(),
-                });
-                account.trade_group = event.trade_group;
-                account.permissions = event.permissions;
+                };
+                self.accounts.add(event.account, account);
+                if let Some(account) = self.accounts.get_mut(event.account) {
+                    account.trade_group = event.trade_group;
+                    account.permissions = event.permissions;
+                }
             }
             Event::KeyAdded(event) => self.key_added(event, stamp),
             Event::KeyRemoved(event) => {
@@ -448,7 +454,7 @@ impl Accounts {
     pub fn restore(&mut self, mut order: Order) {
         order.contract = self.take_terms(&mut order);
         let (id, name) = (order.id, order.client_order_id);
-        let Some(account) = self.accounts.get_mut(&order.account) else { return };
+        let Some(account) = self.accounts.get_mut(order.account) else { return };
         if order.is_of_list() {
             account.lists.set_leg_name(order.list, id, name, order.updated);
         }
@@ -462,7 +468,7 @@ impl Accounts {
 
     /// Restores an open order list. Its orders are restored afterwards.
     pub fn restore_list(&mut self, list: OrderList) {
-        if let Some(account) = self.accounts.get_mut(&list.account) {
+        if let Some(account) = self.accounts.get_mut(list.account) {
             account.lists.add(list);
         }
     }
@@ -470,13 +476,13 @@ impl Accounts {
     /// Returns the time up to which the account's closed orders are unknown, because the views began at a
     /// snapshot.
     pub fn known_from(&self, account: AccountId) -> Stamp {
-        self.accounts.get(&account).map_or(Stamp(0), |account| account.known_from)
+        self.accounts.get(account).map_or(Stamp(0), |account| account.known_from)
     }
 
     /// Marks what was closed up to `stamp` as unknown, including order lists up to `last`.
     /// Income so far is dropped: a snapshot repeats old transfers, but not their times.
     pub fn begin_after(&mut self, stamp: Stamp, last: OrderListId) {
-        for account in self.accounts.values_mut() {
+        for account in self.accounts.iter_mut() {
             account.known_from = stamp;
             account.futures.income.clear();
             account.lists.begin_after(stamp, last);
@@ -499,7 +505,7 @@ impl Accounts {
     }
 
     fn balance_changed(&mut self, event: &BalanceChanged, stamp: Stamp) {
-        let Some(account) = self.accounts.get_mut(&event.account) else { return };
+        let Some(account) = self.accounts.get_mut(event.account) else { return };
         if self.contracts.is_wallet(event.asset) {
             let wallet = Wallet { cross: event.free, isolated: event.locked, updated: stamp };
             account.futures.wallets.insert(event.asset, wallet);
@@ -520,7 +526,7 @@ impl Accounts {
         if self.history == History::None {
             return None;
         }
-        Some(self.accounts.get_mut(&account)?.activity(instrument, self.retention))
+        Some(self.accounts.get_mut(account)?.activity(instrument, self.retention))
     }
 
     fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Order)) {
@@ -530,7 +536,7 @@ impl Accounts {
     }
 
     fn order_list_done(&mut self, event: &OrderListDone, stamp: Stamp) {
-        let Some(account) = self.accounts.get_mut(&event.account) else { return };
+        let Some(account) = self.accounts.get_mut(event.account) else { return };
         if self.history == History::None
             && let Some(list) = account.lists.get(event.list)
         {
@@ -582,7 +588,7 @@ impl Accounts {
         if self.history == History::None {
             return self.just_closed.push(order);
         }
-        let Some(of) = self.accounts.get_mut(&account) else { return };
+        let Some(of) = self.accounts.get_mut(account) else { return };
         let Some(activity) = of.activity.get_mut(&instrument) else { return };
         let Some(closed) = self.orders.get(order) else { return };
         if closed.is_liquidation() || closed.is_deleveraging() {
@@ -605,7 +611,7 @@ impl Accounts {
     fn evict(&mut self) {
         let retention = self.retention.closed_orders_max;
         for account in self.overfull_lists.drain(..) {
-            if let Some(account) = self.accounts.get_mut(&account) {
+            if let Some(account) = self.accounts.get_mut(account) {
                 account.lists.settle(retention);
             }
         }
@@ -624,7 +630,7 @@ impl Accounts {
     fn order_amended(&mut self, event: &OrderAmended, stamp: Stamp) {
         self.rename(event.order, &event.client_order_id);
         let Some(list) = self.orders.get(event.order).map(|order| order.list) else { return };
-        let Some(account) = self.accounts.get_mut(&event.account) else { return };
+        let Some(account) = self.accounts.get_mut(event.account) else { return };
         account.lists.set_leg_name(list, event.order, event.client_order_id, stamp);
         self.change(event.order, |order| order.amend(event, stamp));
         if let Some(activity) = self.activity(event.account, event.instrument) {
@@ -637,7 +643,7 @@ impl Accounts {
         let Some(order) = self.orders.get(id).filter(|it| it.client_order_id != *name) else {
             return;
         };
-        let Some(account) = self.accounts.get_mut(&order.account) else { return };
+        let Some(account) = self.accounts.get_mut(order.account) else { return };
         if let Some(activity) = account.activity.get_mut(&order.instrument) {
             activity.closed.forget_name(&order.client_order_id);
             activity.open.entry(id).and_modify(|hash| *hash = NameHash::of(name));

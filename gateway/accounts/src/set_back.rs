@@ -13,7 +13,7 @@ use crate::{Accounts, Kept};
 pub fn set_time_back(saved: &[u8], files: &SavedFiles, now: Stamp) -> Result<Vec<u8>, LoadError> {
     let everything = Kept { closed_orders_max: usize::MAX, fills_max: usize::MAX };
     let mut accounts = Accounts::load(saved, files, everything, 0)?;
-    for account in accounts.accounts.values_mut() {
+    for account in accounts.accounts.iter_mut() {
         account.activity.values_mut().for_each(|activity| activity.set_time_back(now));
     }
     let records = set_records_back(SavedLists::parse(&accounts.save())?.records, now)?;

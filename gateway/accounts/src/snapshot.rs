@@ -200,7 +200,7 @@ impl Accounts {
         accounts.close_loaded_order(&mut loaded);
         accounts.settle();
         saved.load(accounts.history_lists(), files)?;
-        for account in accounts.accounts.values_mut() {
+        for account in accounts.accounts.iter_mut() {
             account.activity.values_mut().for_each(|activity| activity.closed.finish_load());
         }
         Ok(accounts)
@@ -220,11 +220,11 @@ impl Accounts {
             KeyAdded::KIND => self.apply_saved(view.decode::<KeyAdded>()?),
             BalanceChanged::KIND => {
                 let event: BalanceChanged = view.decode()?;
-                self.accounts.contains_key(&event.account) && self.apply_saved(event)
+                self.account(event.account).is_some() && self.apply_saved(event)
             }
             AccountState::KIND => {
                 let state: AccountState = view.decode()?;
-                let account = self.accounts.get_mut(&state.account);
+                let account = self.accounts.get_mut(state.account);
                 let restore = |it: &mut Account| {
                     (it.updated, it.known_from) = (state.updated, state.known_from);
                     it.lists.begin_after(state.lists_gone, state.list_gone);
@@ -335,7 +335,7 @@ impl Accounts {
 
     fn load_list(&mut self, state: &ListState) -> bool {
         let closed_max = self.retention.closed_orders_max;
-        let Some(account) = self.accounts.get_mut(&state.account) else { return false };
+        let Some(account) = self.accounts.get_mut(state.account) else { return false };
         if account.lists.get(state.list).is_some() {
             return false;
         }
@@ -369,7 +369,7 @@ impl Accounts {
             return false;
         }
         *word |= bit;
-        let Some(account) = self.accounts.get_mut(&state.account) else { return false };
+        let Some(account) = self.accounts.get_mut(state.account) else { return false };
         let activity = account.activity(state.instrument, self.retention);
         activity.is_contract = order.contract.is_some();
         let name = NameHash::of(&state.client_order_id);

@@ -402,8 +402,9 @@ impl Json {
             self.time = FormattedTime::of(stamp, self.unit);
         }
         let FormattedTime { text, length, .. } = self.time;
-        self.piece(name, |out| {
-            *out = text;
+        // A time has at most 17 digits.
+        self.piece(name, |out: &mut [u8; 24]| {
+            out.copy_from_slice(&text[..24]);
             length
         });
     }

@@ -196,6 +196,12 @@ impl Store {
         self.changed.into_iter().filter(|it| *it != AccountId::NONE)
     }
 
+    /// Whether this event can change the store.
+    #[inline]
+    pub fn needs(&self, event: &Event) -> bool {
+        !self.sessions.is_empty() || matches!(event, Event::FixSessionUpdated(_))
+    }
+
     /// Applies one event, which the other read models have already applied.
     #[inline]
     pub fn apply(
@@ -205,7 +211,7 @@ impl Store {
         accounts: &Accounts,
         market: &Market,
     ) {
-        if !self.sessions.is_empty() || matches!(event, Event::FixSessionUpdated(_)) {
+        if self.needs(event) {
             self.changed = [AccountId::NONE; 2];
             self.remember_ids(event, command);
             self.apply_to_sessions(event, command, Reporter { accounts, market, command });

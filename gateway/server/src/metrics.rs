@@ -379,9 +379,9 @@ fn connections(metrics: &mut MetricSet, gateway: &Gateway) {
 }
 
 fn market(metrics: &mut MetricSet, views: &Views) {
-    let commands = views.counts.commands.iter().map(|(kind, count)| {
-        let name = Command::kind_name(*kind).unwrap_or("unknown");
-        (vec![("kind", name.to_owned())], *count)
+    let commands = views.counts.commands().map(|(kind, count)| {
+        let name = Command::kind_name(kind).unwrap_or("unknown");
+        (vec![("kind", name.to_owned())], count)
     });
     metrics.each("commands", "Commands executed, as far as this process has read", true, commands);
     let rejected = views.counts.rejected.iter();

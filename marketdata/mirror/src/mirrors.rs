@@ -516,7 +516,7 @@ impl Mirrors {
         self.status().set_awaiting(true);
         loop {
             let put = match command.is_numbered() {
-                true => self.slot.add(command.clone(), Stamp::NEVER),
+                true => self.slot.add(&mut command.clone(), Stamp::NEVER),
                 false => self.slot.put(&command),
             };
             if put.is_ok() {

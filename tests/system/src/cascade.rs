@@ -24,8 +24,8 @@ impl Client {
     /// Sends a story line as a command. Returns the command's sequence number and its events.
     fn send(&mut self, line: &str) -> (u64, Vec<Event>) {
         let Client { node, slot, language } = self;
-        let Ok(Some(step)) = language.parse(line) else { panic!("{line}") };
-        slot.add(step.command, protocol::Stamp::NEVER).unwrap();
+        let Ok(Some(mut step)) = language.parse(line) else { panic!("{line}") };
+        slot.add(&mut step.command, protocol::Stamp::NEVER).unwrap();
         let (mut executions, origin) = (ExecutionTracker::of(slot), slot.origin());
         let (mut sequence, mut events) = (None, Vec::new());
         while sequence.is_none() {

@@ -34,7 +34,7 @@ fn command() -> Command {
 /// Sends `count` commands and reads their responses, each once and in order. Returns true if they ran inline.
 fn send(slot: &mut Slot, count: u64) -> bool {
     let (mut responded, mut executions) = (slot.sent(), ExecutionTracker::of(slot));
-    (0..count).for_each(|_| slot.add(command(), Stamp::NEVER).unwrap());
+    (0..count).for_each(|_| slot.add(&mut command(), Stamp::NEVER).unwrap());
     let (stood_in, last) = (slot.deliver(), slot.sent());
     until("the answers", || {
         let polled = slot.poll(|seen| {
@@ -94,7 +94,7 @@ fn the_node_finishes_an_inline_run_that_a_full_disk_has_blocked() {
     let (running, [mut slot, _]) = start(&simulated(disk.shared(), Durability::Async), &fused());
     until("a turn of its own", || send(&mut slot, 1));
     disk.fail_writes_after(Some(0));
-    slot.add(command(), Stamp::NEVER).unwrap();
+    slot.add(&mut command(), Stamp::NEVER).unwrap();
     assert!(!slot.deliver());
     until("the stall", || running.handle().is_stalled());
     disk.fail_writes_after(None);
@@ -117,7 +117,7 @@ fn a_failure_in_an_inline_run_ends_the_node() {
     until("a turn of its own", || send(&mut slot, 1));
     disk.power_off_after(Some(0));
     for _ in 0..2 {
-        slot.add(command(), Stamp::NEVER).unwrap();
+        slot.add(&mut command(), Stamp::NEVER).unwrap();
         assert!(!slot.deliver());
     }
     until("the end", || !running.is_running());

@@ -69,7 +69,7 @@ macro_rules! read_object {
         let mut has_field = $scanner.begin_object().ok()?;
         while has_field {
             $scanner.peek();
-            let initial = *$scanner.rest().get(1)?;
+            let [_, initial] = *$scanner.ahead()?;
             $(if initial == $name.as_bytes()[0] && $scanner.take_text(concat!('"', $name, "\":")) {
                 if $place.replace($value?).is_some() {
                     return None;

@@ -296,6 +296,7 @@ impl Execution<'_> {
     }
 
     /// `r`.
+    #[inline(always)]
     pub(crate) fn reject_reason(&self) -> &'static str {
         if self.kind == "REJECTED" { reject_reason(self.order) } else { "NONE" }
     }
@@ -321,7 +322,11 @@ pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol
     json.inline_field("C", report.original_client_order_id);
     json.word_field("x", report.kind);
     json.enum_field("X", order.status);
-    json.word_field("r", report.reject_reason());
+    match report.reject_reason() {
+        // A constant is copied without a call.
+        "NONE" => json.word_field("r", "NONE"),
+        reason => json.word_field("r", reason),
+    }
     id_or_none(json, "i", order.id.0);
     json.decimal_field("l", fill.map_or(Quantity::ZERO, |fill| fill.quantity));
     json.decimal_field("z", order.executed);

@@ -29,6 +29,12 @@ pub struct Reporter {
 }
 
 impl Reporter {
+    /// Whether this is one of the frequent events that have no report, and that no report waits for.
+    #[inline]
+    pub(crate) const fn ignores(&self, event: &Event) -> bool {
+        matches!(event, Event::Trade(_) | Event::CommandAnswered(_)) && self.deferred.is_none()
+    }
+
     /// Publishes the reports of an event of the command `sequence`. The views have already applied it.
     pub fn apply(
         &mut self,

@@ -330,7 +330,7 @@ impl Users {
         match event {
             // The most frequent event causes no report.
             Event::BalanceChanged(changed) => self.touch_asset(changed, market),
-            _ if self.is_idle() => {}
+            _ if self.reporter.get_mut().ignores(event) || self.is_idle() => {}
             _ => self.report(event, (sequence, stamp), accounts, market),
         }
     }

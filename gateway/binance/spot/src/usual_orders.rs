@@ -91,7 +91,17 @@ fn new_order(
         price: order.price.map(Ok),
         stp_mode: order.stp_mode.map(Ok),
         client_order_id: client_order_id.or(Some(Ok(ClientOrderId::EMPTY))),
-        ..NewOrderFields::default()
+        // With `..default()`, each field above would cost a call that drops its default.
+        quote_quantity: None,
+        stop_price: None,
+        trailing_delta: None,
+        iceberg: None,
+        peg: None,
+        peg_offset: None,
+        peg_level: None,
+        quote_limit: None,
+        strategy_id: None,
+        strategy_type: None,
     };
     let request = validate(fields, owner).ok()?.request;
     let response = order.response.unwrap_or(default_response_kind(request.kind));

@@ -7,19 +7,27 @@ use protocol::{Event, RejectReason};
 
 #[derive(Debug, Default)]
 pub struct Counts {
-    /// Keyed by the command kind's number.
-    pub commands: BTreeMap<u16, u64>,
+    /// The index is the number of the command's kind.
+    commands: Vec<u64>,
     pub rejected: BTreeMap<RejectReason, u64>,
 }
 
 impl Counts {
+    /// Returns the kinds of commands that have occurred, each with its count.
+    pub fn commands(&self) -> impl Iterator<Item = (u16, u64)> {
+        (0..=u16::MAX).zip(self.commands.iter().copied()).filter(|(_, count)| *count > 0)
+    }
+
     #[inline(always)]
     pub(super) fn apply(&mut self, event: &Event) {
         match event {
-            Event::CommandBegan(began) => match self.commands.get_mut(&began.kind) {
-                Some(count) => *count += 1,
-                None => _ = self.commands.insert(began.kind, 1),
-            },
+            Event::CommandBegan(began) => {
+                let kind = usize::from(began.kind);
+                if kind >= self.commands.len() {
+                    self.commands.resize(kind + 1, 0);
+                }
+                self.commands[kind] += 1;
+            }
             Event::CommandRefused(rejected) => {
                 *self.rejected.entry(rejected.reason).or_default() += 1;
             }

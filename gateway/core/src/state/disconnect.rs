@@ -83,7 +83,7 @@ impl DisconnectCancels {
         while let Some((&account, &deadline)) = self.accounts.first_key_value() {
             let envelope = Envelope { deadline, ..NO_REQUEST };
             let (instrument, cause) = (InstrumentId::NONE, MassCancelCause::Disconnect);
-            match link.send(MassCancel { envelope, account, instrument, cause }.into()) {
+            match link.send(&mut MassCancel { envelope, account, instrument, cause }.into()) {
                 Ok(()) => self.accounts.pop_first(),
                 Err(RingFull) => return,
             };

@@ -38,7 +38,7 @@ pub trait Link: EventLink {
     /// may be buffered until [`Link::deliver`].
     ///
     /// Errors: the ring has no room for it; nothing was sent.
-    fn send(&mut self, command: Command) -> Result<(), RingFull>;
+    fn send(&mut self, command: &mut Command) -> Result<(), RingFull>;
 
     /// Flushes the queued commands; call it once per batch. They may be executed by the time this returns.
     fn deliver(&mut self);

@@ -129,7 +129,7 @@ impl OrderCore {
         // During a peak the clock is read only for the requests that are timed.
         let known = received_at.filter(|_| self.state.shared.latency.is_peak());
         let since = *self.last_sent.insert(known.unwrap_or_else(Instant::now));
-        if let Err(why) = self.push(command, is_too_many) {
+        if let Err(why) = self.push(&mut command, is_too_many) {
             self.state.shared.limits().release_orders(id);
             self.state.shared.request_ids.lock().put_back(id);
             return Err((why, request));
@@ -143,7 +143,7 @@ impl OrderCore {
     }
 
     #[inline(always)]
-    fn push(&mut self, command: Command, is_too_many: bool) -> Result<(), Failure> {
+    fn push(&mut self, command: &mut Command, is_too_many: bool) -> Result<(), Failure> {
         let OrderState { ref shared, keys_changed: sequence, rules_version, .. } = self.state;
         let SharedState { host, .. } = shared.as_ref();
         if shared.is_draining() {
@@ -165,7 +165,7 @@ impl OrderCore {
         let mut acknowledged = acknowledges.then(|| shared.keys_acknowledged.lock());
         if let Some(acknowledged) = acknowledged.as_deref_mut().filter(|it| **it != sequence) {
             let keys = AcknowledgeKeys { envelope: NO_REQUEST, sequence };
-            self.link.send(keys.into()).map_err(|RingFull| Failure::Busy)?;
+            self.link.send(&mut keys.into()).map_err(|RingFull| Failure::Busy)?;
             *acknowledged = sequence;
         }
         self.link.send(command).map_err(|RingFull| Failure::Busy)
@@ -315,7 +315,7 @@ impl OrderCore {
             && self.state.shared.host.node.site_role() == SiteRole::Primary;
         if rules > self.state.rules_version && may_send && leads() {
             // If the ring is full, this is retried in a second.
-            let _ = self.link.send(SetRules { envelope: NO_REQUEST, rules }.into());
+            let _ = self.link.send(&mut SetRules { envelope: NO_REQUEST, rules }.into());
         }
     }
 }
@@ -356,9 +356,11 @@ impl EventPass<'_> {
             Event::BookChanged(_) => return,
             Event::CommandBegan(_) => return self.begin(event, command),
             Event::BalanceChanged(_) | Event::Trade(_) | Event::CommandAnswered(_) => {}
-            _ if *self.awaits_result => {
-                self.result_events.extend_from_slice(std::slice::from_ref(event))
+            // A clone would copy as many bytes as the largest event has, and do so twice.
+            Event::OrderAccepted(accepted) if *self.awaits_result => {
+                self.result_events.push(Event::OrderAccepted(*accepted))
             }
+            _ if *self.awaits_result => self.result_events.push(event.clone()),
             _ => {}
         }
         self.state.apply(event, command, *self.awaits_result);

@@ -135,7 +135,7 @@ impl Views {
         {
             books.apply(event);
         }
-        // The most frequent events concern at most one read model each.
+        // The most frequent events go only to the read models that they concern.
         match event {
             Event::CommandBegan(began) => {
                 self.counts.apply(event);
@@ -149,18 +149,32 @@ impl Views {
             Event::BookChanged(_) if command.sequence > self.market_loaded_to => {
                 self.market.apply(event, stamp);
             }
+            Event::OrderAccepted(_) | Event::OrderFilled(_) => self.apply_to_orders(event, command),
+            Event::OrderClosed(_) => {
+                self.last_history_command = command.sequence;
+                self.apply_to_orders(event, command);
+            }
             _ => self.apply_to_all(event, command),
         }
     }
 
+    #[inline(always)]
+    fn apply_to_orders(&mut self, event: &Event, command: &CommandBegan) {
+        if Limits::needs(event, &self.accounts) {
+            self.order_counts.apply(&self.rate_limits, event, command.stamp);
+        }
+        if command.sequence > self.accounts_loaded_to {
+            self.accounts.apply(event, command.stamp);
+        }
+    }
+
     fn apply_to_all(&mut self, event: &Event, command: &CommandBegan) {
-        let stamp = command.stamp;
         self.counts.apply(event);
         match event {
             Event::RateLimitSet(limit) => _ = self.rate_limits.set(limit),
             Event::StateHashed(it) => self.state_hash = (it.sequence, it.state_hash),
 
-            Event::Trade(_) | Event::OrderClosed(_) | Event::OrderListDone(_) => {
+            Event::Trade(_) | Event::OrderListDone(_) => {
                 self.last_history_command = command.sequence;
             }
             Event::KeyAdded(it) => {
@@ -175,15 +189,10 @@ impl Views {
             Event::RulesSet(_) => self.keys_changed = command.sequence,
             _ => {}
         }
-        if Limits::needs(event, &self.accounts) {
-            self.order_counts.apply(&self.rate_limits, event, stamp);
-        }
         if command.sequence > self.market_loaded_to {
-            self.market.apply(event, stamp);
+            self.market.apply(event, command.stamp);
         }
-        if command.sequence > self.accounts_loaded_to {
-            self.accounts.apply(event, stamp);
-        }
+        self.apply_to_orders(event, command);
         self.controls.apply(event);
     }
 

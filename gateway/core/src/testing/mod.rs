@@ -96,12 +96,12 @@ impl FakeLink {
 }
 
 impl Link for FakeLink {
-    fn send(&mut self, command: Command) -> Result<(), RingFull> {
+    fn send(&mut self, command: &mut Command) -> Result<(), RingFull> {
         let mut node = self.node();
         if let Some(room) = &mut node.room {
             *room = room.checked_sub(1).ok_or(RingFull)?;
         }
-        node.sent.push(command);
+        node.sent.push(command.clone());
         Ok(())
     }
 

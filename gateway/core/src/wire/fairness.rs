@@ -296,8 +296,8 @@ impl Fairness {
 
     /// Whether it has used up its time slice.
     #[inline]
-    pub fn is_slice_over(&self, now: Instant) -> bool {
-        self.state().busy_since.is_some_and(|since| now.duration_since(since) > TIME_SLICE)
+    pub fn is_slice_over(&self) -> bool {
+        self.state().busy_since.is_some_and(|since| since.elapsed() > TIME_SLICE)
     }
 
     /// Records a batch of requests of this connection. Returns whether the gateway is under load.
@@ -330,7 +330,7 @@ impl Fairness {
 
     /// Yields if the time slice is used up.
     pub async fn yield_if_due(&self) {
-        if self.is_slice_over(Instant::now()) {
+        if self.is_slice_over() {
             self.yield_now().await;
         }
     }

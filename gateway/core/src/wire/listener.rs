@@ -389,7 +389,7 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.fairness.is_slice_over(Instant::now()) {
+        if self.fairness.is_slice_over() {
             // Otherwise a client that sends continuously would never yield.
             self.fairness.begin();
             context.waker().wake_by_ref();

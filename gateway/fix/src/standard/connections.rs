@@ -85,12 +85,21 @@ impl Connections {
         self.by_account.get(&account).map_or(&[], Vec::as_slice)
     }
 
+    fn has_connections(&self) -> bool {
+        !self.by_account.is_empty() || !self.market_data.is_empty()
+    }
+
     fn all(&self) -> impl Iterator<Item = &Arc<Shared>> {
         self.by_account.values().flatten()
     }
 
+    // Not inlined, so that an exchange without sessions pays only for the caller's check.
     #[inline(never)]
-    fn apply_to_connections(&mut self, event: &Event, views: &Views) {
+    fn apply_to_sessions(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        self.store.apply(event, command, &views.accounts, &views.market);
+        if !self.has_connections() {
+            return;
+        }
         match event {
             Event::KeyRemoved(removed) => self.key_changed(&removed.key, views),
             Event::KeyAdded(added) => self.key_changed(&added.key, views),
@@ -137,9 +146,8 @@ impl ClientApi for Connections {
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
-        self.store.apply(event, command, &views.accounts, &views.market);
-        if !self.by_account.is_empty() || !self.market_data.is_empty() {
-            self.apply_to_connections(event, views);
+        if self.store.needs(event) || self.has_connections() {
+            self.apply_to_sessions(event, command, views);
         }
     }
 

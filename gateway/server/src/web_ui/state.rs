@@ -146,8 +146,8 @@ impl Watch {
 
     /// Counts the executed commands, without ticks, which only advance time.
     fn count(&mut self, core: &ViewCore, now: Stamp) {
-        let kinds = core.views.counts.commands.iter();
-        let executed = kinds.filter(|(kind, _)| **kind != Tick::KIND).map(|(_, count)| count).sum();
+        let kinds = core.views.counts.commands();
+        let executed = kinds.filter(|(kind, _)| *kind != Tick::KIND).map(|(_, count)| count).sum();
         let before = self.executed.replace(executed).unwrap_or(executed);
         self.counts.push_back(executed - before);
         self.counted = now;

@@ -77,8 +77,8 @@ impl EventLink for NodeLink {
 }
 
 impl Link for NodeLink {
-    fn send(&mut self, command: Command) -> Result<(), RingFull> {
-        self.node.lock().execute(command);
+    fn send(&mut self, command: &mut Command) -> Result<(), RingFull> {
+        self.node.lock().execute(command.clone());
         self.signals.iter().for_each(|it| it.wake());
         Ok(())
     }

@@ -19,7 +19,11 @@ fn digits(digits: &[u8]) -> Option<u64> {
     if !(1..=19).contains(&digits.len()) {
         return None;
     }
-    digits.iter().try_fold(0, |sum, digit| {
+    let (high, low) = match digits.split_first_chunk() {
+        Some((eight, rest)) => (json_scan::eight_digits(eight)?, rest),
+        None => (0, digits),
+    };
+    low.iter().try_fold(high, |sum, digit| {
         let digit = u64::from(*digit).wrapping_sub(b'0'.into());
         (digit < 10).then(|| 10 * sum + digit)
     })
