@@ -345,9 +345,13 @@ fn a_host_that_blocks_our_address_gets_no_more_requests() {
         let begun = *mock.id.lock().unwrap();
         until("later", &output, || *mock.id.lock().unwrap() > begun + 25).await;
         let requested = mock.requested();
-        // Two streams of books, one of trades, a snapshot of each market at most.
+        // Two streams of books and one of trades. Each market may have asked for its snapshot and for the venue's time
+        // before the first rejection arrived. Nothing is requested twice.
+        let distinct = std::collections::BTreeSet::from_iter(requested.iter());
+        assert_eq!(distinct.len(), requested.len(), "{requested:?}");
+        let others = requested.iter().filter(|path| !path.ends_with("/time"));
         assert!(
-            requested.len() <= 5 && requested.iter().all(|path| !path.starts_with('-')),
+            others.count() <= 5 && requested.iter().all(|path| !path.starts_with('-')),
             "{requested:?}"
         );
         let output = output.borrow();
