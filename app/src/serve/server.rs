@@ -30,7 +30,7 @@ use super::sources::Sources;
 use super::standby::{self, Restart};
 use super::start::Startup;
 use super::supervisor::Supervisor;
-use super::view_snapshots::{SerializedViews, ViewSnapshots};
+use super::view_snapshots::{FrozenViews, ViewSnapshots};
 use super::{cluster, publishing};
 use crate::feed::serving::RunningFeed;
 use crate::logging::banner;
@@ -268,9 +268,9 @@ impl Server {
             Ok(facts) => match &gateway {
                 Some(Apis { gateway, fix, .. }) => {
                     let mut views =
-                        SerializedViews::of(&mut gateway.views().views, fix.save_sessions());
+                        FrozenViews::of(&mut gateway.views().views, fix.save_sessions());
                     views.order_counts = gateway.shared.limits().save_orders();
-                    self.view_snapshots.save(&facts, engine, views, &false.into())
+                    self.view_snapshots.save(&facts, engine, views.serialize(), &false.into())
                 }
                 None => self.view_snapshots.update(&facts, engine, &false.into()),
             },

@@ -1,6 +1,6 @@
 //! Snapshots of the views, one for each snapshot of the engine.
 //!
-//! The view thread serializes its own views, and the engine's snapshot is then taken at the same command. A node
+//! The view thread freezes its own views, and the engine's snapshot is then taken at the same command. A node
 //! without a gateway has no such thread. It loads the last saved views, and applies the events since.
 
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use gateway_core::state::ViewQueue;
 use gateway_core::state::history_storage::SavedHistory;
 use gateway_core::{Host, Options, Views};
 use gateway_fix::Fix;
-use history_files::HistoryWriter;
+use history_files::{HistoryWriter, UnsyncedFiles};
 use marketdata::orders::OrderBooks;
 use node::Pacer;
 use node::venue::VenueState;
@@ -32,8 +32,8 @@ use crate::snapshot_state::order_books;
 /// A wait for the view thread checks this often for a stop signal.
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The read models as of one command, serialized.
-pub(super) struct SerializedViews {
+/// The read models as of one command. They share most of their data with the live ones, until those change it.
+pub(super) struct FrozenViews {
     history: SavedHistory,
     /// At a stop, the gateway's counts replace them, because those include rejected orders.
     pub(super) order_counts: Vec<u8>,
@@ -42,15 +42,37 @@ pub(super) struct SerializedViews {
     fix_sessions: Vec<u8>,
 }
 
-impl SerializedViews {
-    pub(super) fn of(views: &mut Views, fix_sessions: Vec<u8>) -> SerializedViews {
-        SerializedViews {
+impl FrozenViews {
+    pub(super) fn of(views: &mut Views, fix_sessions: Vec<u8>) -> FrozenViews {
+        FrozenViews {
             history: views.save_history(),
             order_counts: views.order_counts.save(&views.rate_limits),
             order_books: views.order_books.as_ref().map(OrderBooks::save),
             fix_sessions,
         }
     }
+
+    /// Call it soon: until then, the live views copy each page that they change.
+    pub(super) fn serialize(self) -> SerializedViews {
+        let FrozenViews { history, order_counts, order_books, fix_sessions } = self;
+        SerializedViews {
+            market: history.market.serialize(),
+            accounts: history.accounts.serialize(),
+            files: history.files,
+            order_counts,
+            order_books,
+            fix_sessions,
+        }
+    }
+}
+
+pub(super) struct SerializedViews {
+    market: Vec<u8>,
+    accounts: Vec<u8>,
+    files: Option<UnsyncedFiles>,
+    order_counts: Vec<u8>,
+    order_books: Option<Vec<u8>>,
+    fix_sessions: Vec<u8>,
 }
 
 /// The way to the view thread of this process.
@@ -90,8 +112,8 @@ impl ViewSnapshots {
         }
     }
 
-    /// Has the view thread serialize its views, once they have all that is published now. Returns their position in
-    /// the event log, or `None` if there is no view thread or `stop` is set.
+    /// Has the view thread freeze its views, once they have all that is published now, and serializes them. Returns
+    /// their position in the event log, or `None` if there is no view thread or `stop` is set.
     pub(super) fn prepare(&self, stop: &AtomicBool) -> Option<u64> {
         let ViewThread { queue, fix } = self.view_thread.as_ref()?.get()?.clone();
         let (sender, receiver) = mpsc::channel();
@@ -101,7 +123,7 @@ impl ViewSnapshots {
             Box::new(move |core| {
                 if let Some((fix, queue)) = fix.upgrade().zip(queue.upgrade()) {
                     let views = queue.pause(
-                        || SerializedViews::of(&mut core.views, fix.save_sessions()),
+                        || FrozenViews::of(&mut core.views, fix.save_sessions()),
                         || Sequence(cursors.load(CursorKind::Published).sequence),
                     );
                     // Nobody waits for them if the exchange stops.
@@ -111,7 +133,11 @@ impl ViewSnapshots {
         );
         while !stop.load(Ordering::Relaxed) {
             match receiver.recv_timeout(STOP_CHECK_INTERVAL) {
-                Ok(prepared) => return Some(self.prepared.lock().insert(prepared).0),
+                Ok((position, views)) => {
+                    let views = views.serialize();
+                    *self.prepared.lock() = Some((position, views));
+                    return Some(position);
+                }
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => break,
             }
@@ -153,7 +179,7 @@ impl ViewSnapshots {
             seen.context("history that is kept for the next start")?;
         }
         models.views.settle();
-        Ok(SerializedViews::of(&mut models.views, models.fix_sessions.save()))
+        Ok(FrozenViews::of(&mut models.views, models.fix_sessions.save()).serialize())
     }
 
     /// Saves the views for the next start. They and `engine` must be as of the command in `facts`.
@@ -164,8 +190,8 @@ impl ViewSnapshots {
         views: SerializedViews,
         stop: &AtomicBool,
     ) -> Result<()> {
-        let SerializedViews { history, order_counts, order_books: books, fix_sessions } = views;
-        let books = match books.map_or_else(|| self.replay_order_books(facts, stop), Ok) {
+        let books = match views.order_books.map_or_else(|| self.replay_order_books(facts, stop), Ok)
+        {
             Ok(books) => books,
             Err(error) if stop.load(Ordering::Relaxed) => return Err(error),
             Err(error) => {
@@ -175,9 +201,8 @@ impl ViewSnapshots {
         };
         let mut venue = Vec::new();
         engine.describe(&mut venue);
-        let market = history.market.serialize();
-        let parts = [market, history.accounts.serialize(), order_counts, books, fix_sessions];
-        SavedViews::write(&self.data, facts, parts, &venue, history.files.as_ref())
+        let parts = [views.market, views.accounts, views.order_counts, books, views.fix_sessions];
+        SavedViews::write(&self.data, facts, parts, &venue, views.files.as_ref())
     }
 
     /// Returns the order-by-order books as of a snapshot. Unlike the engine's orders, they have the ids that clients
