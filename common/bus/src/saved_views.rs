@@ -154,21 +154,23 @@ impl SavedViews {
         venue: &[Event],
         history: Option<&UnsyncedFiles>,
     ) -> Result<()> {
-        let (mut bytes, mut venue_bytes) = (Vec::new(), Vec::new());
+        let mut venue_bytes = Vec::new();
         venue.iter().for_each(|event| event.encode(&mut venue_bytes));
         let entries = history.map(|history| history.sync(facts)).transpose()?;
         let entries = FileEntry::encode_all(&entries.unwrap_or_default());
         let parts =
             [market, accounts, order_counts, venue_bytes, order_books, fix_sessions, entries];
         let last = parts.len() - 1;
-        for (index, part) in parts.into_iter().enumerate() {
+        let lengths = parts.each_ref().map(|part| (part.len() as u64).to_le_bytes());
+        let mut pieces: Vec<&[u8]> = Vec::new();
+        for (index, part) in parts.iter().enumerate() {
             if index < last {
-                bytes.extend((part.len() as u64).to_le_bytes());
+                pieces.push(&lengths[index]);
             }
-            bytes.extend(part);
+            pieces.push(part);
         }
         let (schema, files) = (SCHEMAS[last], files(data)?);
-        files.write(&SnapshotFacts { schema, ..*facts }, &bytes)?;
+        files.write_parts(&SnapshotFacts { schema, ..*facts }, &pieces)?;
         files.keep(FILES_KEPT)?;
         match history {
             Some(history) => SavedViews::remove_unused_files(data, history.next_number),

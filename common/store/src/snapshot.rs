@@ -125,10 +125,15 @@ impl Snapshots {
     ///
     /// A failure leaves the others as they were; after a failed sync the node must stop.
     pub fn write(&self, facts: &SnapshotFacts, payload: &[u8]) -> Result<(), Error> {
+        self.write_parts(facts, &[payload])
+    }
+
+    /// As [`Snapshots::write`], for a payload in several buffers. Joining them would take as much memory again.
+    pub fn write_parts(&self, facts: &SnapshotFacts, parts: &[&[u8]]) -> Result<(), Error> {
         let new = self.directory.join(NEW_NAME);
         // Removes a leftover of a process that crashed while writing.
         let _ = self.storage.unlink(&new);
-        let written = self.write_new(&new, facts, payload);
+        let written = self.write_new(&new, facts, parts);
         if written.is_err() {
             // It is of no use; the first error is the one that matters.
             let _ = self.storage.unlink(&new);
@@ -137,12 +142,15 @@ impl Snapshots {
         self.storage.sync_directory(&self.directory).map_err(Error::sync(&self.directory))
     }
 
-    fn write_new(&self, new: &Path, facts: &SnapshotFacts, payload: &[u8]) -> Result<(), Error> {
-        let header = encode(facts, payload);
-        let length = (header.len() as u64).saturating_add(payload.len() as u64);
+    fn write_new(&self, new: &Path, facts: &SnapshotFacts, parts: &[&[u8]]) -> Result<(), Error> {
+        let header = encode(facts, parts);
+        let length = (header.len() as u64).saturating_add(length_of(parts));
         let file = self.storage.create(new, length).map_err(Error::io("create", new))?;
-        file.write_at(&header, 0).map_err(Error::io("write", new))?;
-        file.write_at(payload, header.len() as u64).map_err(Error::io("write", new))?;
+        let mut offset = 0u64;
+        for part in [&header[..]].iter().chain(parts) {
+            file.write_at(part, offset).map_err(Error::io("write", new))?;
+            offset = offset.saturating_add(part.len() as u64);
+        }
         file.sync_data().map_err(Error::sync(new))?;
         let path = self.path(facts.sequence);
         self.storage.rename(new, &path).map_err(Error::io("rename", new))
@@ -257,7 +265,7 @@ fn payload_checksum(file: &dyn StorageFile, length: usize) -> io::Result<u32> {
 
 /// Encodes a snapshot in its file format, to send it to another node.
 pub fn to_bytes(facts: &SnapshotFacts, payload: &[u8]) -> Vec<u8> {
-    [&encode(facts, payload)[..], payload].concat()
+    [&encode(facts, &[payload])[..], payload].concat()
 }
 
 /// Decodes the output of [`to_bytes`]. `path` is only used in errors.
@@ -292,6 +300,10 @@ pub fn sequence_of(file_name: &str) -> Option<u64> {
     if plain { digits.parse().ok() } else { None }
 }
 
+fn length_of(parts: &[&[u8]]) -> u64 {
+    parts.iter().map(|part| part.len() as u64).sum()
+}
+
 /// Encodes the header of a snapshot file. Little endian; unlabelled bytes are zero.
 ///
 /// ```text
@@ -306,7 +318,7 @@ pub fn sequence_of(file_name: &str) -> Option<u64> {
 ///   512 …
 ///   | payload
 /// ```
-fn encode(facts: &SnapshotFacts, payload: &[u8]) -> [u8; SNAPSHOT_HEADER_LENGTH] {
+fn encode(facts: &SnapshotFacts, parts: &[&[u8]]) -> [u8; SNAPSHOT_HEADER_LENGTH] {
     let mut bytes = [0; SNAPSHOT_HEADER_LENGTH];
     FieldsMut::new(&mut bytes)
         .put(MAGIC)
@@ -316,7 +328,7 @@ fn encode(facts: &SnapshotFacts, payload: &[u8]) -> [u8; SNAPSHOT_HEADER_LENGTH]
         .u32(facts.identity.node)
         .u32(0)
         .u64(facts.schema)
-        .u64(payload.len() as u64)
+        .u64(length_of(parts))
         .u64(facts.sequence)
         .u64(facts.index)
         .u64(facts.term)
@@ -325,7 +337,7 @@ fn encode(facts: &SnapshotFacts, payload: &[u8]) -> [u8; SNAPSHOT_HEADER_LENGTH]
         .u64(facts.events_hash)
         .u64(facts.state_hash)
         .u64(facts.stamp)
-        .u32(crc32c::crc32c(payload));
+        .u32(parts.iter().fold(0, |sum, part| crc32c::crc32c_append(sum, part)));
     seal(&mut bytes);
     bytes
 }
