@@ -152,3 +152,18 @@ impl PointQueue {
         (kept, marks)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn buyers_move_the_price_up_to_a_waypoint_and_sellers_down() {
+        let changes = [100, 103, 98].map(|price| Change::Waypoint { price: Price(price) }).to_vec();
+        let mut queue = PointQueue::new();
+        queue.add(&MarketUpdate { changes, ..MarketUpdate::default() }, true);
+        let (points, _) = queue.take(true);
+        let moves = Vec::from_iter(points[1..].iter().map(|point| (point.price, point.taker)));
+        assert_eq!(moves, [(Price(103), Side::Buy), (Price(98), Side::Sell)]);
+    }
+}

@@ -160,6 +160,10 @@ fn the_state_at_a_point_in_time_matches_the_log() {
         let up_to = moment.command(&Folder::open(&data).unwrap()).unwrap();
         assert!(show(up_to)["time"].as_str().unwrap() <= time);
         assert!(up_to == 4_000 || show(up_to + 1)["time"].as_str().unwrap() >= time);
+        // The shown time lacks the nanoseconds. At its exact time, a command is included.
+        let folder = Folder::open(&data).unwrap();
+        let exact = PointInTime::Time(folder.at(last).unwrap().now());
+        assert!(exact.command(&folder).unwrap() >= last);
     }
     let name = "no such account".to_owned();
     let wanted = StateFilter { account: Some(name), ..StateFilter::default() };
