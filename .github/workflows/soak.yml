@@ -19,6 +19,11 @@ jobs:
       fail-fast: false
       matrix:
         command: [soak, soak cluster --minutes 60, soak upgrade]
+        runs: [1]
+        include:
+          # Each run has a new seed, and begins with a cluster at the first site.
+          - command: soak cluster --only-sites --minutes 5
+            runs: 10
     steps:
       - uses: actions/checkout@v4
         with:
@@ -30,4 +35,4 @@ jobs:
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/tools --all
       - run: echo "$HOME/.cache/outcry/bin" >>"$GITHUB_PATH"
-      - run: cargo xtask ${{ matrix.command }}
+      - run: for _ in $(seq ${{ matrix.runs }}); do cargo xtask ${{ matrix.command }}; done

@@ -49,25 +49,29 @@ impl FixTrader {
     }
 }
 
-struct Session<'a> {
+pub(crate) struct Session<'a> {
     client: &'a Client,
     node: usize,
     socket: TcpStream,
-    last_number: u32,
+    pub(crate) last_number: u32,
     unread: Vec<u8>,
 }
 
 impl Session<'_> {
-    fn open(client: &Client, node: usize) -> Option<Session<'_>> {
+    pub(crate) fn connect(client: &Client, node: usize, last_number: u32) -> Option<Session<'_>> {
         let socket = TcpStream::connect_timeout(&client.fix_addresses[node - 1], TIMEOUT).ok()?;
         socket.set_read_timeout(Some(TIMEOUT)).ok()?;
-        let mut session = Session { client, node, socket, last_number: 0, unread: Vec::new() };
+        Some(Session { client, node, socket, last_number, unread: Vec::new() })
+    }
+
+    fn open(client: &Client, node: usize) -> Option<Session<'_>> {
+        let mut session = Session::connect(client, node, 0)?;
         session.send(msg_type::LOGON, &["98=0|108=30|141=Y|553=fix|554=fix".to_owned()]);
         session.find(|it| Some(it.msg_type() == msg_type::LOGON))?.then_some(session)
     }
 
     /// Sends messages in one write. The fields of each are `TAG=VALUE|…`.
-    fn send(&mut self, msg_type: &str, bodies: &[String]) {
+    pub(crate) fn send(&mut self, msg_type: &str, bodies: &[String]) {
         let mut bytes = Vec::new();
         for body in bodies {
             self.last_number += 1;
@@ -90,7 +94,7 @@ impl Session<'_> {
     }
 
     /// Reads messages until `wanted` returns a value. `None` after a timeout or a disconnect.
-    fn find<T>(&mut self, wanted: impl Fn(&Message<'_>) -> Option<T>) -> Option<T> {
+    pub(crate) fn find<T>(&mut self, wanted: impl Fn(&Message<'_>) -> Option<T>) -> Option<T> {
         let mut chunk = [0; 4096];
         loop {
             while let Some(length) = fix::frame::next(&self.unread, usize::MAX).ok()? {

@@ -28,6 +28,7 @@ mod node_actions;
 mod probes;
 mod record;
 mod scenarios;
+mod sites;
 mod standby;
 mod training;
 mod upgrade;
@@ -63,6 +64,9 @@ enum Test {
         /// Run for so long, and at least until each scenario has run once
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1440))]
         minutes: u32,
+        /// Run only the second part, in which two sites take over from each other
+        #[arg(long)]
+        only_sites: bool,
         /// The binary of `outcry` to test
         #[arg(long, value_name = "BINARY")]
         program: PathBuf,
@@ -120,14 +124,19 @@ fn run(test: Test) -> Result<bool> {
     }
     let seed_or_fresh = |seed: Option<u64>| seed.unwrap_or(unix_ms().unsigned_abs());
     match test {
-        Test::Cluster { seed, minutes, program } => {
+        Test::Cluster { seed, minutes, only_sites, program } => {
             let (seed, program) = (seed_or_fresh(seed), binary(&program, "--program")?);
             let setup = Setup { seed, program, has_faults: true, interrupted };
             let length = Duration::from_secs(u64::from(minutes) * 60);
-            run_test(&setup, Load::FAULTS, &Check::of_faults(), |cluster, standby| {
-                let started = Standby::start(cluster)?;
-                scenarios::run(cluster, standby.insert(started), length)
-            })
+            if only_sites {
+                return sites::run(&setup, length);
+            }
+            let is_passed =
+                run_test(&setup, Load::FAULTS, &Check::of_faults(), |cluster, standby| {
+                    let started = Standby::start(cluster)?;
+                    scenarios::run(cluster, standby.insert(started), length / 2)
+                })?;
+            Ok(sites::run(&setup, length / 2)? && is_passed)
         }
         Test::Upgrade { seed, from, program } => {
             let (from, program) = (binary(&from, "--from")?, binary(&program, "--program")?);

@@ -4,7 +4,8 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -34,4 +35,29 @@ pub(crate) fn stored_trades(server: SocketAddr, last: u64) -> Result<Vec<u64>> {
         }
     }
     Ok(trades)
+}
+
+/// The id of the newest stored trade.
+pub(crate) fn last_trade(server: SocketAddr) -> Result<Option<u64>> {
+    let body = json!({ "last_by_subj": "outcry.streams.btcusdt.trade" }).to_string();
+    let response = request(server, "STREAM.MSG.GET.OUTCRY", &body)?;
+    let Some(data) = response["message"]["data"].as_str() else { return Ok(None) };
+    Ok(serde_json::from_slice::<Value>(&BASE64_STANDARD.decode(data)?)?["t"].as_u64())
+}
+
+pub(crate) fn delete_stream(server: SocketAddr) -> Result<()> {
+    request(server, "STREAM.DELETE.OUTCRY", "").map(drop)
+}
+
+fn request(server: SocketAddr, subject: &str, body: &str) -> Result<Value> {
+    let mut socket = TcpStream::connect(server)?;
+    socket.set_read_timeout(Some(TIMEOUT))?;
+    let length = body.len();
+    write!(
+        socket,
+        "CONNECT {{\"verbose\":false}}\r\nSUB reply 1\r\nPUB $JS.API.{subject} reply {length}\r\n{body}\r\n"
+    )?;
+    let lines = BufReader::new(socket).lines().map_while(Result::ok);
+    let response = lines.skip_while(|line| !line.starts_with("MSG")).nth(1);
+    Ok(serde_json::from_str(&response.context("NATS does not respond")?)?)
 }

@@ -25,6 +25,9 @@ pub(crate) struct Node {
     pub(crate) database: PathBuf,
     /// The words before the program on its command line.
     pub(crate) wrapper: Vec<String>,
+    /// Further flags of `serve`, and further lines of its configuration file.
+    pub(crate) flags: Vec<String>,
+    pub(crate) venue: String,
     /// Its folder in shared memory.
     pub(crate) runtime: PathBuf,
     pub(crate) clock: Option<FakeClock>,
@@ -47,6 +50,8 @@ impl Node {
             settings: json!({}),
             database: path(".db"),
             wrapper: Vec::new(),
+            flags: Vec::new(),
+            venue: String::new(),
             clock: None,
             output: path(".log"),
             process: None,
@@ -69,7 +74,7 @@ impl Node {
             "report.url": self.database_url(),
         });
         merge(&mut settings, &self.settings);
-        Ok(fs::write(&self.config, configuration(&settings))?)
+        Ok(fs::write(&self.config, configuration(&settings) + &self.venue)?)
     }
 
     /// Runs `outcry WORDS… --config FILE`.
@@ -82,7 +87,7 @@ impl Node {
         self.write_config()?;
         let mut command = Command::new("env");
         command.args(&self.wrapper).arg(&self.program);
-        command.args(["serve", "--config"]).arg(&self.config);
+        command.args(["serve", "--config"]).arg(&self.config).args(&self.flags);
         command.envs(self.clock.iter().flat_map(FakeClock::environment));
         self.process =
             Some(Process::serve(&mut command, &self.output).context("cannot start a node")?);

@@ -50,6 +50,16 @@ pub(crate) enum Check {
     FullDisk,
     StandbyFollows,
     Switchover,
+    SitesRecover,
+    SitesLosses,
+    SitesIds,
+    SitesFence,
+    SitesConfiguration,
+    SitesFix,
+    SitesDatabase,
+    SitesFanOut,
+    SitesMirror,
+    SitesBackup,
     NoTradingGap,
     RulesWait,
     RulesRise,
@@ -60,10 +70,11 @@ enum Test {
     Faults,
     Upgrade,
     Both,
+    Sites,
 }
 
 /// Each check with the test that must exercise it.
-const CHECKS: [(Check, Test, &str); 45] = [
+const CHECKS: [(Check, Test, &str); 55] = [
     (Check::Durable, Test::Both, "an acknowledged command is in the log"),
     (Check::Once, Test::Both, "no command is executed twice"),
     (Check::RejectedStaysOut, Test::Both, "a rejected command is not executed"),
@@ -106,6 +117,16 @@ const CHECKS: [(Check, Test, &str); 45] = [
     (Check::FullDisk, Test::Faults, "a full disk rejects orders and accepts cancels"),
     (Check::StandbyFollows, Test::Faults, "the standby catches up after each fault"),
     (Check::Switchover, Test::Faults, "after a switchover both sites have equal events"),
+    (Check::SitesRecover, Test::Sites, "a site takes over, and the other rejoins"),
+    (Check::SitesLosses, Test::Sites, "an acknowledged change is kept or listed as lost"),
+    (Check::SitesIds, Test::Sites, "no id is used twice"),
+    (Check::SitesFence, Test::Sites, "a fenced site serves no order and no price"),
+    (Check::SitesConfiguration, Test::Sites, "a promotion undoes no configuration change"),
+    (Check::SitesFix, Test::Sites, "FIX continues, or must reset after a loss"),
+    (Check::SitesDatabase, Test::Sites, "the database continues, or /readyz names it"),
+    (Check::SitesFanOut, Test::Sites, "the fan-out continues, or /readyz names it"),
+    (Check::SitesMirror, Test::Sites, "the mirror continues, with its candles"),
+    (Check::SitesBackup, Test::Sites, "a backup of either site is intact"),
     (Check::NoTradingGap, Test::Upgrade, "trading never stops"),
     (Check::RulesWait, Test::Upgrade, "the rules stay while an old node is a member"),
     (Check::RulesRise, Test::Upgrade, "the new rules apply after the last upgrade"),
@@ -113,11 +134,27 @@ const CHECKS: [(Check, Test, &str); 45] = [
 
 impl Check {
     pub(crate) fn of_faults() -> Vec<Check> {
-        CHECKS.iter().filter(|it| it.1 != Test::Upgrade).map(|it| it.0).collect()
+        CHECKS
+            .iter()
+            .filter(|it| matches!(it.1, Test::Faults | Test::Both))
+            .map(|it| it.0)
+            .collect()
+    }
+
+    pub(crate) fn of_sites() -> Vec<Check> {
+        CHECKS
+            .iter()
+            .filter(|(_, test, _)| *test == Test::Sites)
+            .map(|(check, ..)| *check)
+            .collect()
     }
 
     pub(crate) fn of_upgrade() -> Vec<Check> {
-        CHECKS.iter().filter(|it| it.1 != Test::Faults).map(|it| it.0).collect()
+        CHECKS
+            .iter()
+            .filter(|it| matches!(it.1, Test::Upgrade | Test::Both))
+            .map(|it| it.0)
+            .collect()
     }
 }
 
