@@ -51,6 +51,9 @@ pub(super) fn repair(
     if !symbols.is_empty() {
         missing.push(format!("trades or candles of {}", list_of(&symbols)));
     }
+    if views.market.history_lists().iter().any(|list| list.has_holes()) {
+        missing.push("trades or candles in damaged blocks, whose queries get an error,".to_owned());
+    }
     if missing.is_empty() {
         warn!("the history of these files was rebuilt from the log, and nothing is missing");
     } else {

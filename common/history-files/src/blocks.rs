@@ -2,11 +2,10 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::file::HistoryFile;
-
-/// A full block has as many rows as fit into this.
-pub(crate) const BLOCK_BYTES: usize = 8 << 10;
+use crate::damage;
+use crate::file::{BLOCK_BYTES, HistoryFile};
 
 /// Consecutive rows of one list.
 #[derive(Clone)]
@@ -14,30 +13,89 @@ pub(crate) enum Block {
     Heap(Vec<u8>),
     /// On the heap, and shared with a snapshot that is being written.
     Frozen(Arc<Vec<u8>>),
-    Stored {
-        file: Arc<HistoryFile>,
+    Stored(StoredBlock),
+    /// It was damaged at a start. Only rows that have this checksum can take its place.
+    Lost {
+        checksum: u32,
+    },
+}
+
+pub(crate) struct StoredBlock {
+    pub(crate) file: Arc<HistoryFile>,
+    pub(crate) offset: u32,
+    pub(crate) length: u32,
+    pub(crate) checksum: u32,
+    /// The last round in which it was found intact.
+    checked_in: AtomicU32,
+}
+
+impl StoredBlock {
+    pub(crate) fn new(
+        file: &Arc<HistoryFile>,
         offset: u32,
         length: u32,
-    },
+        checksum: u32,
+    ) -> StoredBlock {
+        StoredBlock {
+            file: Arc::clone(file),
+            offset,
+            length,
+            checksum,
+            checked_in: AtomicU32::new(0),
+        }
+    }
+
+    fn bytes(&self) -> Option<&[u8]> {
+        let round = damage::round();
+        if self.checked_in.load(Ordering::Relaxed) != round {
+            if !self.file.check(self.offset, self.length, self.checksum) {
+                self.file.set_damaged();
+                return None;
+            }
+            self.checked_in.store(round, Ordering::Relaxed);
+        }
+        Some(self.file.bytes(self.offset, self.length))
+    }
+}
+
+impl Clone for StoredBlock {
+    fn clone(&self) -> StoredBlock {
+        StoredBlock::new(&self.file, self.offset, self.length, self.checksum)
+    }
 }
 
 impl Block {
     pub(crate) const EMPTY: Block = Block::Heap(Vec::new());
 
+    /// `None` if it is damaged.
     #[inline]
-    pub(crate) fn bytes(&self) -> &[u8] {
+    pub(crate) fn bytes(&self) -> Option<&[u8]> {
+        match self {
+            Block::Stored(stored) => stored.bytes(),
+            Block::Lost { .. } => None,
+            Block::Heap(_) | Block::Frozen(_) => Some(self.heap_bytes()),
+        }
+    }
+
+    /// Empty unless it is on the heap.
+    #[inline]
+    pub(crate) fn heap_bytes(&self) -> &[u8] {
         match self {
             Block::Heap(bytes) => bytes,
             Block::Frozen(bytes) => bytes,
-            Block::Stored { file, offset, length } => file.bytes(*offset, *length),
+            Block::Stored(_) | Block::Lost { .. } => &[],
+        }
+    }
+
+    pub(crate) fn stored(&self) -> Option<&StoredBlock> {
+        match self {
+            Block::Stored(stored) => Some(stored),
+            Block::Heap(_) | Block::Frozen(_) | Block::Lost { .. } => None,
         }
     }
 
     pub(crate) fn file(&self) -> Option<&Arc<HistoryFile>> {
-        match self {
-            Block::Heap(_) | Block::Frozen(_) => None,
-            Block::Stored { file, .. } => Some(file),
-        }
+        self.stored().map(|stored| &stored.file)
     }
 }
 
@@ -92,24 +150,48 @@ impl Blocks {
         self.evicted_below.max(self.end.saturating_sub(self.rows_max))
     }
 
-    /// Returns no bytes if the block was dropped.
+    /// Whether a block between its others was damaged at a start.
+    pub fn has_holes(&self) -> bool {
+        self.iter().any(|block| matches!(block, Block::Lost { .. }))
+    }
+
+    /// Returns no bytes if the block was dropped, and `None` if it is damaged.
     #[inline]
-    pub(crate) fn block(&self, number: u64) -> &[u8] {
+    pub(crate) fn try_block(&self, number: u64) -> Option<&[u8]> {
         match number.checked_sub(self.first_block) {
             Some(index) => self.full.get(index as usize).unwrap_or(&self.tail).bytes(),
-            None => &[],
+            None => Some(&[]),
         }
+    }
+
+    /// Returns no bytes if the block was dropped or is damaged. Damage fails the current query.
+    #[inline]
+    pub(crate) fn block(&self, number: u64) -> &[u8] {
+        self.try_block(number).unwrap_or_else(|| {
+            damage::note_missed_rows();
+            &[]
+        })
     }
 
     /// Returns the last block for appending. A snapshot may have frozen it, or moved it into a file.
     #[inline]
     pub(crate) fn tail_mut(&mut self) -> &mut Vec<u8> {
         if !matches!(self.tail, Block::Heap(_)) {
-            self.tail = Block::Heap(self.tail.bytes().to_vec());
+            self.copy_tail_to_heap();
         }
         match &mut self.tail {
             Block::Heap(bytes) => bytes,
             _ => unreachable!("the block was just copied to the heap"),
+        }
+    }
+
+    fn copy_tail_to_heap(&mut self) {
+        if let Some(bytes) = self.tail.bytes() {
+            self.tail = Block::Heap(bytes.to_vec());
+        } else {
+            // No row can follow damaged ones, so the next one begins a new block.
+            self.end = self.end.next_multiple_of(self.rows_per_block());
+            self.finish_block();
         }
     }
 

@@ -9,7 +9,9 @@
 
 use std::fs;
 use std::io;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use protocol::plain::Plain;
@@ -18,9 +20,12 @@ use store::map::Map;
 /// The most bytes in one file.
 pub const FILE_BYTES_MAX: usize = 16 << 20;
 pub(crate) const HEADER_BYTES: usize = 64;
+/// A full block has as many rows as fit into this.
+pub(crate) const BLOCK_BYTES: usize = 8 << 10;
 
 const MAGIC: &[u8; 8] = b"OUTCRYHI";
 const FORMAT: u32 = 1;
+pub(crate) const OF_ANOTHER_LOG: &str = "belongs to another log";
 const PREFIX: &str = "history-";
 
 protocol::part! {
@@ -57,7 +62,7 @@ impl FileEntry {
         if header == expected {
             Ok(())
         } else if header.get(..16) == expected.get(..16) {
-            Err("belongs to another log")
+            Err(OF_ANOTHER_LOG)
         } else {
             Err("is damaged, or of a newer version")
         }
@@ -110,6 +115,9 @@ pub(crate) struct HistoryFile {
     pub(crate) number: u64,
     /// It covers the greatest length that the file may reach.
     map: Map,
+    handle: fs::File,
+    /// A block in it has failed its check. The file then stays, so that a backup fails and the next start repairs it.
+    is_damaged: AtomicBool,
     state: Mutex<FileState>,
 }
 
@@ -119,7 +127,7 @@ pub(crate) struct FileState {
     pub(crate) has_header: bool,
     /// The length up to which it is on the disk.
     pub(crate) synced: u32,
-    /// It could not be synced, so its blocks must move to another file.
+    /// It could not be synced, or was damaged at the start, so its blocks must move to another file.
     pub(crate) has_failed: bool,
     /// Set while no snapshot names the file. It is then removed with its last block.
     pub(crate) temporary_path: Option<PathBuf>,
@@ -128,13 +136,35 @@ pub(crate) struct FileState {
 impl HistoryFile {
     pub(crate) fn map(file: &fs::File, state: FileState) -> io::Result<HistoryFile> {
         let map = Map::of_growing(file, FILE_BYTES_MAX)?;
-        Ok(HistoryFile { number: state.entry.number, map, state: Mutex::new(state) })
+        Ok(HistoryFile {
+            number: state.entry.number,
+            map,
+            handle: file.try_clone()?,
+            is_damaged: AtomicBool::new(false),
+            state: Mutex::new(state),
+        })
     }
 
     /// The bytes must have been written.
     #[inline]
     pub(crate) fn bytes(&self, offset: u32, length: u32) -> &[u8] {
         self.map.bytes(offset as usize, length as usize).unwrap_or_default()
+    }
+
+    /// Whether these bytes have this checksum. They are not read through the map, because a disk failure or a truncated
+    /// file would then raise a signal.
+    pub(crate) fn check(&self, offset: u32, length: u32, checksum: u32) -> bool {
+        let mut buffer = [0; BLOCK_BYTES];
+        let bytes = &mut buffer[..length as usize];
+        self.handle.read_exact_at(bytes, offset.into()).is_ok() && crc32c::crc32c(bytes) == checksum
+    }
+
+    pub(crate) fn set_damaged(&self) {
+        self.is_damaged.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Ordering::Relaxed)
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, FileState> {

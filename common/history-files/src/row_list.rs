@@ -6,7 +6,9 @@ use std::ops::Range;
 
 use protocol::plain::Plain;
 
-use crate::blocks::{BLOCK_BYTES, Block, Blocks};
+use crate::blocks::{Block, Blocks};
+use crate::damage;
+use crate::file::BLOCK_BYTES;
 
 /// A row of history. Its encoding is part of the format of the files.
 pub trait Row: Plain {
@@ -110,8 +112,7 @@ impl<T: Row> RowList<T> {
 
     /// The rows that are not in a file, evicted ones included. `None` stands for bytes that are no valid row.
     pub fn heap_rows(&self) -> impl Iterator<Item = Option<T>> {
-        let blocks = self.blocks.iter().filter(|block| block.file().is_none());
-        blocks.flat_map(|block| block.bytes().chunks_exact(T::LENGTH)).map(T::get)
+        self.blocks.iter().flat_map(|block| block.heap_bytes().chunks_exact(T::LENGTH)).map(T::get)
     }
 
     /// Returns the index of the first row that fails the test. All rows that pass it must come first.
@@ -119,13 +120,36 @@ impl<T: Row> RowList<T> {
         let mut candidates = 0..self.len();
         while !candidates.is_empty() {
             let middle = candidates.start.midpoint(candidates.end);
-            if self.get(middle).is_some_and(|row| is_before(&row)) {
-                candidates.start = middle + 1;
-            } else {
-                candidates.end = middle;
+            let passes = |index| self.get(index).is_some_and(|row| is_before(&row));
+            match self.damaged_around(middle) {
+                None if passes(middle) => candidates.start = middle + 1,
+                None => candidates.end = middle,
+                // The rows beside a damaged block usually show that the result is not within it.
+                Some(hole) if hole.end < candidates.end && passes(hole.end) => {
+                    candidates.start = hole.end + 1;
+                }
+                Some(hole) if hole.start > candidates.start && !passes(hole.start - 1) => {
+                    candidates.end = hole.start - 1;
+                }
+                Some(_) => {
+                    damage::note_missed_rows();
+                    return middle;
+                }
             }
         }
         candidates.start
+    }
+
+    /// The indexes of the block with this row, if that block is damaged.
+    fn damaged_around(&self, index: usize) -> Option<Range<usize>> {
+        let start = self.blocks.start();
+        let block = (start + index as u64) / Self::ROWS_PER_BLOCK;
+        if self.blocks.try_block(block).is_some() {
+            return None;
+        }
+        let first_index =
+            |block: u64| (block * Self::ROWS_PER_BLOCK).saturating_sub(start) as usize;
+        Some(first_index(block)..first_index(block + 1))
     }
 
     /// Evicts this many of the oldest rows.
@@ -137,7 +161,7 @@ impl<T: Row> RowList<T> {
     /// Changes every row that is kept, and the last evicted one. They move to the heap.
     pub fn change_all(&mut self, change: impl Fn(&mut T)) {
         for block in self.blocks.full.iter_mut().chain([&mut self.blocks.tail]) {
-            let mut bytes = block.bytes().to_vec();
+            let Some(mut bytes) = block.bytes().map(<[u8]>::to_vec) else { continue };
             for encoded in bytes.chunks_exact_mut(T::LENGTH) {
                 if let Some(mut row) = T::get(encoded) {
                     change(&mut row);
@@ -156,9 +180,42 @@ impl<T: Row> RowList<T> {
     /// If rows were lost, takes a list that was rebuilt from the log in place of this one, provided that it is longer.
     /// Both must end with the same row.
     pub fn repair_from(&mut self, rebuilt: &RowList<T>) {
+        self.fill_holes(rebuilt, |_, row| row);
         if self.lost() > 0 && rebuilt.len() > self.len() {
             let lost = (self.len() + self.lost()).saturating_sub(rebuilt.len());
             self.blocks = Blocks { lost: lost as u64, ..rebuilt.blocks.clone() };
+        }
+    }
+
+    pub fn has_holes(&self) -> bool {
+        self.blocks.has_holes()
+    }
+
+    /// Takes the rows of damaged blocks from a list that was rebuilt from the log, and ends with the same row. `adapt`
+    /// gets the row before in this list, and a rebuilt one.
+    pub fn fill_holes(&mut self, rebuilt: &RowList<T>, adapt: impl Fn(Option<&T>, T) -> T) {
+        for index in 0..=self.blocks.full.len() {
+            let Block::Lost { checksum } =
+                *self.blocks.full.get(index).unwrap_or(&self.blocks.tail)
+            else {
+                continue;
+            };
+            let first = (self.blocks.first_block + index as u64) * Self::ROWS_PER_BLOCK;
+            let rows_from_end = (self.blocks.end - first) as usize;
+            let Some(from) = rebuilt.len().checked_sub(rows_from_end) else { continue };
+            let mut before = first.checked_sub(1).and_then(|number| self.read(number));
+            let mut bytes = Vec::new();
+            for row in rebuilt.range(from..from + Self::ROWS_PER_BLOCK as usize) {
+                let row = adapt(before.as_ref(), row);
+                let offset = bytes.len();
+                bytes.resize(offset + T::LENGTH, 0);
+                row.put(&mut bytes[offset..]);
+                before = Some(row);
+            }
+            if crc32c::crc32c(&bytes) == checksum {
+                *self.blocks.full.get_mut(index).unwrap_or(&mut self.blocks.tail) =
+                    Block::Heap(bytes);
+            }
         }
     }
 
@@ -171,7 +228,7 @@ impl<T: Row> RowList<T> {
     /// The place to which the next row is written, for a prefetch.
     #[inline]
     pub fn next_row(&self) -> *const [u8; 64] {
-        self.blocks.tail.bytes().as_ptr_range().end.cast()
+        self.blocks.tail.heap_bytes().as_ptr_range().end.cast()
     }
 
     /// The bytes of the list, to store, save or load them.

@@ -9,13 +9,14 @@ use std::sync::Arc;
 use store::{Disk, Storage};
 
 use crate::file::{
-    FILE_BYTES_MAX, FileEntry, FileState, HEADER_BYTES, HistoryFile, numbers_in, path_of,
+    FILE_BYTES_MAX, FileEntry, FileState, HEADER_BYTES, HistoryFile, OF_ANOTHER_LOG, numbers_in,
+    path_of,
 };
 
 /// The chunk size for reading: small enough to stay in the CPU cache until it is checksummed.
 const PIECE_BYTES: usize = 192 << 10;
 
-/// The intact files of a snapshot. They stay readable if a running node removes them.
+/// The files of a snapshot. They stay readable if a running node removes them.
 #[derive(Default)]
 pub struct SavedFiles {
     files: BTreeMap<u64, (FileEntry, Arc<HistoryFile>)>,
@@ -29,24 +30,46 @@ impl SavedFiles {
         let mut saved = SavedFiles::default();
         for entry in entries {
             let path = path_of(folder, entry.number);
-            match open_file(&path, log_id, entry) {
-                Ok(file) => _ = saved.files.insert(entry.number, (*entry, Arc::new(file))),
-                Err(error) => saved.problems.push(format!("{} {}", path.display(), reason(&error))),
+            let Err(error) =
+                check_file(&path, log_id, entry).and_then(|()| saved.add(&path, entry, false))
+            else {
+                continue;
+            };
+            let reason = reason(&error);
+            saved.problems.push(format!("{} {reason}", path.display()));
+            if reason != OF_ANOTHER_LOG
+                && (HEADER_BYTES..=FILE_BYTES_MAX).contains(&(entry.length as usize))
+            {
+                // If it can be opened at all, the checksums of its blocks show which of them are intact.
+                let _ = saved.add(&path, entry, true);
             }
         }
         saved
     }
 
-    /// Returns a file if it has these bytes.
+    fn add(&mut self, path: &Path, entry: &FileEntry, is_damaged: bool) -> io::Result<()> {
+        let state = FileState {
+            entry: *entry,
+            has_header: true,
+            synced: entry.length,
+            has_failed: is_damaged,
+            temporary_path: None,
+        };
+        let file = HistoryFile::map(&File::open(path)?, state)?;
+        self.files.insert(entry.number, (*entry, Arc::new(file)));
+        Ok(())
+    }
+
+    /// Returns a file if it should have these bytes.
     pub(crate) fn with_bytes(&self, number: u64, end: u64) -> Option<&Arc<HistoryFile>> {
         let (entry, file) = self.files.get(&number)?;
         (end <= entry.length.into()).then_some(file)
     }
 
-    /// Returns each file's entry, and its bytes after the header.
+    /// Returns each intact file's entry, and its bytes after the header.
     pub fn contents(&self) -> impl Iterator<Item = (FileEntry, &[u8])> {
         let header = HEADER_BYTES as u32;
-        let files = self.files.values();
+        let files = self.files.values().filter(|(_, file)| !file.state().has_failed);
         files.map(move |(entry, file)| (*entry, file.bytes(header, entry.length - header)))
     }
 
@@ -70,7 +93,7 @@ impl SavedFiles {
 }
 
 /// Reads the file instead of its map, because a disk failure in a map raises a signal instead of an error.
-fn open_file(path: &Path, log_id: u128, entry: &FileEntry) -> io::Result<HistoryFile> {
+fn check_file(path: &Path, log_id: u128, entry: &FileEntry) -> io::Result<()> {
     let invalid = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what);
     if !(HEADER_BYTES..=FILE_BYTES_MAX).contains(&(entry.length as usize)) {
         return Err(invalid("has an impossible length"));
@@ -91,14 +114,7 @@ fn open_file(path: &Path, log_id: u128, entry: &FileEntry) -> io::Result<History
     if checksum != entry.checksum {
         return Err(invalid("is damaged"));
     }
-    let state = FileState {
-        entry: *entry,
-        has_header: true,
-        synced: entry.length,
-        has_failed: false,
-        temporary_path: None,
-    };
-    HistoryFile::map(&handle, state)
+    Ok(())
 }
 
 /// The text follows the file's name.

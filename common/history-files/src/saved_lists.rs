@@ -2,24 +2,25 @@
 //!
 //! ```text
 //!   0     4               12
-//!   | 3   | length (u64)  | lists | the views' records, as in format 2
+//!   | 4   | length (u64)  | lists | the views' records, as in format 2
 //! ```
 //! Little endian. The lists come in an order that their owner defines. Each is three numbers (u64): its first block,
-//! its first row, and the row after its last. Each of its blocks follows: the number of its file (u64) and its offset
-//! there (u32), or 0 (u64) and its bytes. A list that never had a row is a single `u64::MAX`.
-
-use std::sync::Arc;
+//! its first row, and the row after its last. Each of its blocks follows: the number of its file (u64), its offset
+//! there and its CRC-32C (u32 each); or 0 (u64) and its bytes; or `u64::MAX` and the CRC-32C of a block that is lost. A
+//! list that never had a row is a single `u64::MAX`. Format 3 has no checksums and no lost blocks.
 
 use protocol::saved::LoadError;
 
-use crate::blocks::{Block, Blocks};
+use crate::blocks::{Block, Blocks, StoredBlock};
 use crate::saved_files::SavedFiles;
 
-const FORMAT: u32 = 3;
+const FORMAT: u32 = 4;
+const FORMAT_WITHOUT_CHECKSUMS: u32 = 3;
 const HEADER_BYTES: usize = 12;
 const UNUSED_LIST: u64 = u64::MAX;
 /// In place of a file's number.
 const INLINE: u64 = 0;
+const LOST: u64 = u64::MAX;
 /// No log has this many events, and sums of such numbers cannot overflow.
 const ROWS_MAX: u64 = 1 << 60;
 
@@ -62,11 +63,16 @@ fn save_list(list: &mut Blocks, out: &mut Vec<u8>) {
         match block {
             Block::Heap(_) | Block::Frozen(_) => {
                 out.extend(INLINE.to_le_bytes());
-                out.extend_from_slice(block.bytes());
+                out.extend_from_slice(block.heap_bytes());
             }
-            Block::Stored { file, offset, .. } => {
+            Block::Stored(StoredBlock { file, offset, checksum, .. }) => {
                 out.extend(file.number.to_le_bytes());
                 out.extend(offset.to_le_bytes());
+                out.extend(checksum.to_le_bytes());
+            }
+            Block::Lost { checksum } => {
+                out.extend(LOST.to_le_bytes());
+                out.extend(checksum.to_le_bytes());
             }
         }
     }
@@ -76,30 +82,43 @@ fn save_list(list: &mut Blocks, out: &mut Vec<u8>) {
 pub struct SavedLists<'a> {
     /// `None` in format 2, whose rows are among the records.
     lists: Option<&'a [u8]>,
+    has_checksums: bool,
     pub records: &'a [u8],
 }
 
 impl<'a> SavedLists<'a> {
     pub fn parse(bytes: &'a [u8]) -> Result<SavedLists<'a>, LoadError> {
-        let Some(mut rest) = bytes.strip_prefix(&FORMAT.to_le_bytes()) else {
-            return Ok(SavedLists { lists: None, records: bytes });
-        };
+        let mut rest = bytes;
+        let format = take_u32(&mut rest);
+        let has_checksums = format == Some(FORMAT);
+        if !has_checksums && format != Some(FORMAT_WITHOUT_CHECKSUMS) {
+            return Ok(SavedLists { lists: None, has_checksums, records: bytes });
+        }
         let lists = take_u64(&mut rest).and_then(|length| rest.split_off(..length as usize));
-        Ok(SavedLists { lists: Some(lists.ok_or(LoadError::Incomplete)?), records: rest })
+        Ok(SavedLists {
+            lists: Some(lists.ok_or(LoadError::Incomplete)?),
+            has_checksums,
+            records: rest,
+        })
     }
 
     /// Fills the lists, which keep their limits. If a file is not among `files`, a list loses the rows in it and all
-    /// older ones, so that it has no hole.
+    /// older ones. A damaged block costs only its own rows.
     pub fn load(&self, lists: Vec<&mut Blocks>, files: &SavedFiles) -> Result<(), LoadError> {
         let Some(mut rest) = self.lists else { return Ok(()) };
         for list in lists {
-            load_list(list, &mut rest, files).ok_or(LoadError::Incomplete)?;
+            load_list(list, &mut rest, files, self.has_checksums).ok_or(LoadError::Incomplete)?;
         }
         if rest.is_empty() { Ok(()) } else { Err(LoadError::Incomplete) }
     }
 }
 
-fn load_list(list: &mut Blocks, rest: &mut &[u8], files: &SavedFiles) -> Option<()> {
+fn load_list(
+    list: &mut Blocks,
+    rest: &mut &[u8],
+    files: &SavedFiles,
+    has_checksums: bool,
+) -> Option<()> {
     *list = Blocks::new(list.row_bytes, list.rows_max as usize);
     let first_block = take_u64(rest)?;
     if first_block == UNUSED_LIST {
@@ -117,7 +136,9 @@ fn load_list(list: &mut Blocks, rest: &mut &[u8], files: &SavedFiles) -> Option<
     let start = list.start();
     for number in first_block..=end / per_block {
         let rows = per_block.min(end - number * per_block);
-        match take_block(rest, rows as usize * list.row_bytes, files)? {
+        let block = take_block(rest, rows as usize * list.row_bytes, files, has_checksums)?;
+        // Before all other rows, a lost block leaves no hole.
+        match block.filter(|block| !matches!(block, Block::Lost { .. }) || !list.full.is_empty()) {
             Some(block) if rows == per_block => list.full.push_back(block),
             Some(block) => list.tail = block,
             None => {
@@ -136,14 +157,39 @@ fn load_list(list: &mut Blocks, rest: &mut &[u8], files: &SavedFiles) -> Option<
 }
 
 /// The inner result is `None` if the block's file is lost.
-fn take_block(rest: &mut &[u8], length: usize, files: &SavedFiles) -> Option<Option<Block>> {
-    let number = take_u64(rest)?;
-    if number == INLINE {
-        return Some(Some(Block::Heap(rest.split_off(..length)?.to_vec())));
-    }
-    let offset = u32::from_le_bytes(rest.split_off(..4)?.try_into().ok()?);
-    let file = files.with_bytes(number, u64::from(offset) + length as u64);
-    Some(file.map(|file| Block::Stored { file: Arc::clone(file), offset, length: length as u32 }))
+fn take_block(
+    rest: &mut &[u8],
+    length: usize,
+    files: &SavedFiles,
+    has_checksum: bool,
+) -> Option<Option<Block>> {
+    let number = match take_u64(rest)? {
+        INLINE => return Some(Some(Block::Heap(rest.split_off(..length)?.to_vec()))),
+        LOST => return Some(Some(Block::Lost { checksum: take_u32(rest)? })),
+        number => number,
+    };
+    let offset = take_u32(rest)?;
+    let checksum = if has_checksum { Some(take_u32(rest)?) } else { None };
+    let length = length as u32;
+    let Some(file) = files.with_bytes(number, u64::from(offset) + u64::from(length)) else {
+        return Some(None);
+    };
+    let is_intact = !file.state().has_failed;
+    Some(match checksum {
+        None if !is_intact => None,
+        None => {
+            let checksum = crc32c::crc32c(file.bytes(offset, length));
+            Some(Block::Stored(StoredBlock::new(file, offset, length, checksum)))
+        }
+        Some(checksum) if is_intact || file.check(offset, length, checksum) => {
+            Some(Block::Stored(StoredBlock::new(file, offset, length, checksum)))
+        }
+        Some(checksum) => Some(Block::Lost { checksum }),
+    })
+}
+
+fn take_u32(rest: &mut &[u8]) -> Option<u32> {
+    Some(u32::from_le_bytes(rest.split_off(..4)?.try_into().ok()?))
 }
 
 fn take_u64(rest: &mut &[u8]) -> Option<u64> {

@@ -1,5 +1,7 @@
 use std::collections::VecDeque;
 use std::fs;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use protocol::hash::hash_bytes;
@@ -174,20 +176,65 @@ fn files_without_a_snapshot_go_with_their_last_row() {
     }
 }
 
+fn flip(path: &Path, offset: u64) {
+    let file = fs::File::options().read(true).write(true).open(path).unwrap();
+    let mut byte = [0];
+    file.read_exact_at(&mut byte, offset).unwrap();
+    file.write_all_at(&[byte[0] ^ 1], offset).unwrap();
+}
+
+#[test]
+fn damage_costs_only_its_blocks_until_they_are_rebuilt_and_is_never_served() {
+    type Damage = fn(&Path);
+    const BLOCK_ROWS: usize = 85;
+    // The second file has the blocks 8 to 15.
+    let damages: [(&str, Damage, Range<usize>); 2] = [
+        ("is damaged", |path| flip(path, 9_000), 9..10),
+        (
+            "is cut short",
+            |path| fs::write(path, &fs::read(path).unwrap()[..50_000]).unwrap(),
+            14..16,
+        ),
+    ];
+    for (problem, damage, blocks) in damages {
+        let folder = tempfile::tempdir().unwrap();
+        let mut model = Model::new(folder.path(), &[5_000]);
+        model.push(0, 2_500);
+        let mut rebuilt = RowList::new(5_000);
+        model.expected[0].range(500..).for_each(|row| rebuilt.push(row));
+        let snapshot = model.save();
+        let path = model.files().remove(1);
+        damage(&path);
+        let check = |model: &Model| {
+            for (index, row) in model.expected[0].iter().enumerate().step_by(17) {
+                let is_damaged = blocks.contains(&(index / BLOCK_ROWS));
+                let expected = if is_damaged { Err(DamagedHistory) } else { Ok(Some(*row)) };
+                assert_eq!(read_checked(|| model.lists[0].get(index)), expected);
+                let found = read_checked(|| model.lists[0].partition_point(|other| other < row));
+                assert!(found == Ok(index) || found.is_err(), "{index}: {found:?}");
+            }
+        };
+        check(&model);
+        assert_eq!(model.load(&snapshot), [format!("{} {problem}", path.display())]);
+        check(&model);
+        model.push(0, 100);
+        let snapshot = model.save();
+        assert_eq!(model.load(&snapshot), [""; 0]);
+        check(&model);
+
+        model.expected[0].range(2_500..).for_each(|row| rebuilt.push(row));
+        model.lists[0].repair_from(&rebuilt);
+        model.check();
+    }
+}
+
 #[test]
 fn a_lost_file_takes_its_rows_and_older_ones_and_the_list_goes_on() {
     type Damage = fn(&Path);
-    let damages: [(&str, Damage); 4] = [
+    let damages: [(&str, Damage); 2] = [
         ("is missing", |path| fs::remove_file(path).unwrap()),
-        ("is cut short", |path| fs::write(path, &fs::read(path).unwrap()[..100]).unwrap()),
-        ("is damaged", |path| flip(path, 200)),
         ("belongs to another log", |path| flip(path, 20)),
     ];
-    fn flip(path: &Path, offset: usize) {
-        let mut bytes = fs::read(path).unwrap();
-        bytes[offset] ^= 1;
-        fs::write(path, bytes).unwrap();
-    }
     for (problem, damage) in damages {
         for file in 0..4 {
             let folder = tempfile::tempdir().unwrap();

@@ -10,9 +10,10 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 use store::{Disk, SnapshotFacts, Storage};
 
-use crate::blocks::{BLOCK_BYTES, Block, Blocks};
+use crate::blocks::{Block, Blocks, StoredBlock};
 use crate::file::{
-    FILE_BYTES_MAX, FileEntry, FileState, HEADER_BYTES, HistoryFile, numbers_in, path_of,
+    BLOCK_BYTES, FILE_BYTES_MAX, FileEntry, FileState, HEADER_BYTES, HistoryFile, numbers_in,
+    path_of,
 };
 
 /// Blocks are written in batches of this size, which stay in the CPU cache.
@@ -92,17 +93,17 @@ impl HistoryWriter {
         self.current.take_if(|(_, file)| file.state().has_failed);
         self.checks_files = true;
         self.store(lists)?;
-        let is_on_heap = |block: &&mut Block| block.file().is_none() && !block.bytes().is_empty();
+        let is_on_heap = |block: &&mut Block| !block.heap_bytes().is_empty();
         let mut blocks = Vec::new();
         let mut tails = Vec::new();
         for list in lists {
             blocks.extend(list.full.iter_mut().filter(is_on_heap));
             tails.extend(Some(&mut list.tail).filter(is_on_heap));
         }
-        tails.sort_by_cached_key(|tail| tail.bytes().len());
+        tails.sort_by_cached_key(|tail| tail.heap_bytes().len());
         let mut bytes = 0;
         blocks.extend(tails.into_iter().take_while(|tail| {
-            bytes += tail.bytes().len();
+            bytes += tail.heap_bytes().len();
             bytes <= PARTIAL_BYTES_MAX
         }));
         self.write_all(&mut blocks)
@@ -134,14 +135,15 @@ impl HistoryWriter {
         }
         let mut files = FxHashMap::default();
         for block in lists.iter().flat_map(|list| list.iter()) {
-            if let Some(file) = block.file() {
+            if let Some(StoredBlock { file, length, .. }) = block.stored() {
                 let (_, live_bytes) = files.entry(file_id(file)).or_insert((file, 0));
-                *live_bytes += block.bytes().len();
+                *live_bytes += *length as usize;
             }
         }
         if let Some((_, current)) = &self.current {
             files.remove(&file_id(current));
         }
+        files.retain(|_, (file, _)| !file.is_damaged() || file.state().has_failed);
         let mut files = Vec::from_iter(files.into_values());
         files.sort_unstable_by_key(|(file, live_bytes)| (*live_bytes, file.number));
         let live_bytes: usize = files.iter().map(|(_, live_bytes)| live_bytes).sum();
@@ -172,25 +174,38 @@ impl HistoryWriter {
         let mut offset = file.state().entry.length;
         let room = BATCH_BYTES.min(self.file_bytes - offset as usize);
         self.buffer.clear();
-        let mut count = 0;
+        // The length and the checksum of each block; `None` for a damaged one.
+        let mut batch = Vec::new();
         for block in blocks.iter() {
-            if self.buffer.len() + block.bytes().len() > room {
+            let Some(bytes) = block.bytes() else {
+                batch.push(None);
+                continue;
+            };
+            if self.buffer.len() + bytes.len() > room {
                 break;
             }
-            self.buffer.extend_from_slice(block.bytes());
-            count += 1;
+            self.buffer.extend_from_slice(bytes);
+            let checksum =
+                block.stored().map_or_else(|| crc32c::crc32c(bytes), |stored| stored.checksum);
+            batch.push(Some((bytes.len() as u32, checksum)));
         }
         // A full disk is an error here. A write through the map would end the process with a signal.
         handle.write_all_at(&self.buffer, offset.into())?;
-        for block in &mut blocks[..count] {
-            let length = block.bytes().len() as u32;
-            **block = Block::Stored { file: Arc::clone(file), offset, length };
-            offset += length;
+        for (block, written) in blocks.iter_mut().zip(&batch) {
+            if let Some((length, checksum)) = *written {
+                **block = Block::Stored(StoredBlock::new(file, offset, length, checksum));
+                offset += length;
+            } else if let Some(stored) = block.stored()
+                && stored.file.state().has_failed
+            {
+                let checksum = stored.checksum;
+                **block = Block::Lost { checksum };
+            }
         }
         let entry = &mut file.state().entry;
         entry.length = offset;
         entry.checksum = crc32c::crc32c_append(entry.checksum, &self.buffer);
-        Ok(count)
+        Ok(batch.len())
     }
 
     fn create_file(&mut self) -> io::Result<(File, Arc<HistoryFile>)> {

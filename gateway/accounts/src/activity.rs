@@ -233,7 +233,9 @@ impl Activity {
             self.prevented.lost(),
             self.amendments.lost(),
         ];
-        lacks_orders || lost.iter().any(|count| *count > 0)
+        lacks_orders
+            || lost.iter().any(|count| *count > 0)
+            || self.lists().any(|list| list.has_holes())
     }
 
     /// Replaces every time in the lists that is after `now` with `now`.

@@ -161,6 +161,9 @@ impl ClosedOrders {
     /// Restores the invariant after a file was lost, and takes the orders that were rebuilt from the log if they are
     /// more. Returns whether orders are still missing.
     pub(crate) fn repair(&mut self, rebuilt: Option<&ClosedOrders>) -> bool {
+        if let Some(rebuilt) = rebuilt {
+            self.fill_holes(rebuilt);
+        }
         if self.keys.lost() + self.packed.lost() + self.complete.lost() == 0 {
             return false;
         }
@@ -171,6 +174,22 @@ impl ClosedOrders {
             *self = rebuilt.clone();
         }
         self.keys.len() < count
+    }
+
+    fn fill_holes(&mut self, rebuilt: &ClosedOrders) {
+        self.packed.fill_holes(&rebuilt.packed, |_, row| row);
+        self.complete.fill_holes(&rebuilt.complete, |_, row| row);
+        // The rebuilt lists begin later, so they number their rows differently.
+        let packed_ahead = self.packed.numbers().end.saturating_sub(rebuilt.packed.numbers().end);
+        let complete_ahead =
+            self.complete.numbers().end.saturating_sub(rebuilt.complete.numbers().end);
+        self.keys.fill_holes(&rebuilt.keys, |before, key| ClosedKey {
+            row: key.row + if key.is_packed { packed_ahead } else { complete_ahead },
+            last_placed: before
+                .map_or(key.last_placed, |before| before.last_placed.max(key.last_placed)),
+            ..key
+        });
+        self.finish_load();
     }
 
     /// Replaces every time after `now` with `now`.

@@ -6,7 +6,7 @@ use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::host::ReportState;
 use gateway_core::state::venues::Venues;
-use gateway_core::state::{Host, NodeFaults, NodeState};
+use gateway_core::state::{Host, NodeFaults, NodeState, history_storage};
 use gateway_core::wire::http::json;
 use gateway_faults::Faults;
 use protocol::FeedState;
@@ -134,6 +134,7 @@ impl Problems {
         self.of_cluster(&gateway.host);
         self.of_site(&gateway.host);
         self.warnings.extend(gateway.host.itch.as_ref().and_then(|itch| itch.state().problem));
+        self.warnings.extend(history_storage::damage().map(str::to_owned));
         let at = |name: &str| node.cursors.iter().find(|it| it.0 == name).map_or(0, |it| it.2);
         let unexecuted = at("committed").saturating_sub(at("applied"));
         if unexecuted > BEHIND_MAX {

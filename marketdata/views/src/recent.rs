@@ -79,6 +79,7 @@ impl<T: Row + Copy> Recent<T> {
     /// Takes rows that were rebuilt from the log in place of those that were lost with a file, except for the first
     /// `skipped` ones. Returns whether rows are still missing.
     pub(crate) fn repair(&mut self, rebuilt: &Recent<T>, skipped: usize) -> bool {
+        self.older.fill_holes(&rebuilt.older, |_, row| row);
         if self.older.lost() > 0 {
             let rows = rebuilt.older.range(skipped..usize::MAX);
             let mut older = RowList::new(self.older.rows_max());

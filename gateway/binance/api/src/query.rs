@@ -9,6 +9,7 @@ use std::time::Duration;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::Time;
+use gateway_core::state::history_storage::read_checked;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::state::{OrderCore, OrderState, SharedState, ViewCore, Views};
 use gateway_core::wire::fairness::TIME_SLICE;
@@ -147,7 +148,7 @@ impl Query {
             (Ok(Outcome::Blocking(build)), _) => {
                 let_others_pass(&mut reply);
                 tokio::task::spawn_blocking(move || {
-                    reply.send(ApiResponse { result: build(), used })
+                    reply.send(ApiResponse { result: read_checked(build).flatten(), used })
                 });
             }
             (Ok(Outcome::Older(older)), Some(history)) => {
@@ -194,6 +195,10 @@ impl Query {
     }
 
     fn run(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
+        read_checked(|| self.run_handler(shared, views))?
+    }
+
+    fn run_handler(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
         let Query { ref params, unit, now, caller, is_socket, .. } = *self;
         let call = &Call { shared, params, unit, now, deadline: Stamp::NEVER, caller, is_socket };
         Ok(match self.endpoint.handler {
@@ -239,8 +244,8 @@ fn let_others_pass(reply: &mut Reply) {
 
 /// Writes rows for one time slice, and continues after the events and queries that have come meanwhile.
 fn write_rows(core: &ViewCore, mut rows: Rows, mut reply: Reply, used: RateLimitUsage) {
-    if let Some(body) = rows.write(&core.views.market, TIME_SLICE) {
-        return reply.send(ApiResponse { result: Ok(body), used });
+    if let Some(result) = read_checked(|| rows.write(&core.views.market, TIME_SLICE)).transpose() {
+        return reply.send(ApiResponse { result, used });
     }
     reply.on_socket().into_iter().for_each(|it| it.release_place());
     core.queue

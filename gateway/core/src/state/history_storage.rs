@@ -1,16 +1,37 @@
 //! The schedule by which the views' history moves from the heap into files.
 
 use std::io;
+use std::sync::Once;
 
 use accounts::{Accounts, FrozenAccounts};
-use history_files::{Blocks, HistoryWriter, UnsyncedFiles};
+use history_files::{Blocks, DamagedHistory, HistoryWriter, UnsyncedFiles};
 use marketdata::{FrozenMarket, Market};
-use tracing::{info, warn};
+use tracing::{error, info, warn};
+
+use crate::error::ApiError;
 
 /// The events between two writes. Their rows take about a megabyte.
 const EVENTS_MIN: usize = 32_768;
 /// Finding the full blocks takes time for each list, so with many lists the writes are rarer.
 const EVENTS_PER_LIST: usize = 4;
+
+const DAMAGE: &str = "history: a block of its files is damaged, so queries that need it get an error. A restart \
+                      rebuilds what the log still has; for the rest, restore a backup";
+
+/// Runs a query, and fails if it has needed history that is damaged.
+pub fn read_checked<T>(query: impl FnOnce() -> T) -> Result<T, ApiError> {
+    history_files::read_checked(query).map_err(|DamagedHistory| {
+        static LOGGED: Once = Once::new();
+        LOGGED.call_once(|| error!("{DAMAGE}"));
+        let text = "A part of the stored history that this request needs is damaged.";
+        ApiError { status: 500, ..ApiError::new(-1000, text) }
+    })
+}
+
+/// The warning for `/readyz`, once any reader has met damaged history.
+pub fn damage() -> Option<&'static str> {
+    history_files::has_met_damage().then_some(DAMAGE)
+}
 
 pub struct HistoryStorage {
     writer: HistoryWriter,

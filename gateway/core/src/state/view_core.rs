@@ -237,6 +237,7 @@ impl ViewCore {
         if !self.sweep.run(&self.shared, &self.apis, &self.views, now) {
             return;
         }
+        history_files::begin_round();
         self.log_wrong_order_books();
         if self.market_data_publishers.each().any(|mut publisher| publisher.uses_order_books()) {
             self.with_order_books(Box::new(|_| {}));
