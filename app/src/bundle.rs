@@ -58,7 +58,7 @@ pub fn pack(
     let last = to.map_or(Ok(u64::MAX), |to| to.command(&folder))?;
     ensure!(first <= last, "it begins with command {first} and ends with {last}");
     let scratch = Scratch::new()?;
-    let part = CopyRange { after: first - 1, last, has_key: false };
+    let part = CopyRange { after: first - 1, last, has_key: false, needs_history: false };
     let packed = scratch.0.join("data");
     node::copy(&folder, data, part, &packed, folder.node.identity.cluster)?;
     inspect::fault_hits::copy(data, &packed)?;

@@ -33,7 +33,7 @@ pub fn fork(data: &Path, at: Option<PointInTime>, into: &Path, out: &mut dyn Wri
 /// `outcry backup`: a complete copy with the same identity.
 pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
     let folder = Folder::open(data)?;
-    let all = CopyRange::up_to(u64::MAX);
+    let all = CopyRange { needs_history: true, ..CopyRange::up_to(u64::MAX) };
     let sequence = node::copy(&folder, data, all, to, folder.node.identity.cluster)?;
     inspect::fault_hits::copy(data, to)?;
     tls::copy_local_ca(data, to)?;

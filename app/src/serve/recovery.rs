@@ -122,18 +122,17 @@ impl Startup<'_> {
     }
 
     /// Sets saved views aside that are damaged or of another log. Returns false if there were any.
-    fn check_saved_views(&mut self, readers: &Readers) -> Result<bool> {
+    fn check_saved_views(&self, readers: &Readers) -> Result<bool> {
         let problems = SavedViews::set_unusable_aside(self.data(), readers)?;
         problems.iter().for_each(|it| warn!("{it}: it is renamed to *.unusable"));
-        if !problems.is_empty() && SavedViews::newest(self.data(), readers).is_none() {
-            // Only the log has the history now, so all of it is read.
-            self.config.local.replay_bytes_max = u64::MAX;
-            if EventReader::from_start(readers)?.position() > 0 {
-                error!(
-                    "the saved views had the only copy of the fills, closed orders and candles that retention has \
-                     removed from the log. The API lacks that history until you restore a backup"
-                );
-            }
+        if !problems.is_empty()
+            && SavedViews::newest(self.data(), readers).is_none()
+            && EventReader::from_start(readers)?.position() > 0
+        {
+            error!(
+                "the saved views had the only copy of the fills, closed orders and candles that retention has \
+                 removed from the log. The API lacks that history until you restore a backup"
+            );
         }
         Ok(problems.is_empty())
     }

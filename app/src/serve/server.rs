@@ -267,10 +267,14 @@ impl Server {
         let saved = match drained {
             Ok(facts) => match &gateway {
                 Some(Apis { gateway, fix, .. }) => {
-                    let mut views =
-                        FrozenViews::of(&mut gateway.views().views, fix.save_sessions());
-                    views.order_counts = gateway.shared.limits().save_orders();
-                    self.view_snapshots.save(&facts, engine, views.serialize(), &false.into())
+                    let save = || {
+                        let mut views =
+                            FrozenViews::of(&mut gateway.views().views, fix.save_sessions());
+                        views.order_counts = gateway.shared.limits().save_orders();
+                        self.view_snapshots.save(&facts, engine, views.serialize(), &false.into())
+                    };
+                    // If a history file was deleted, the first attempt finds that out, and the second moves its rows.
+                    save().or_else(|_| save())
                 }
                 None => self.view_snapshots.update(&facts, engine, &false.into()),
             },

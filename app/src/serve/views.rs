@@ -47,6 +47,8 @@ impl Rebuild<'_> {
         }
         let (saved, files) = self.open_saved_views().unzip();
         let files = files.unwrap_or_default();
+        // Only the log has the history then, so all of it is read, however long it is.
+        let wanted = if saved.is_none() { begins_at } else { wanted };
         if !files.problems.is_empty() && begins_at == 0 {
             warn!("the history is rebuilt from the log, which has all of it");
             return EventReader::from_start(self.readers);

@@ -48,7 +48,7 @@ pub struct ViewParts<'a> {
 }
 
 impl<'a> ViewParts<'a> {
-    fn of(file_schema: u64, bytes: &'a [u8]) -> ViewParts<'a> {
+    pub fn of(file_schema: u64, bytes: &'a [u8]) -> ViewParts<'a> {
         let mut rest = Some(bytes);
         let [market, accounts, order_counts, venue, order_books, fix_sessions, history_files] =
             SCHEMAS.map(|schema| {
@@ -73,7 +73,7 @@ impl<'a> ViewParts<'a> {
         }
     }
 
-    fn history_files(&self) -> Vec<FileEntry> {
+    pub fn history_files(&self) -> Vec<FileEntry> {
         FileEntry::decode_all(self.history_files.unwrap_or_default())
     }
 

@@ -44,12 +44,14 @@ pub struct CopyRange {
     pub last: u64,
     /// Whether to copy the key that decrypts the secrets in the log.
     pub has_key: bool,
+    /// Whether to fail if the copy would lack history that the original has or should have.
+    pub needs_history: bool,
 }
 
 impl CopyRange {
     /// Everything up to a command.
     pub fn up_to(last: u64) -> CopyRange {
-        CopyRange { after: 0, last, has_key: true }
+        CopyRange { after: 0, last, has_key: true, needs_history: false }
     }
 }
 
@@ -172,15 +174,33 @@ fn fill(
         part.last
     );
     if from.data_dir.views.exists() {
-        let copied = copy_snapshots(&views, &storage, &data_dir.views, identity, &is_in)?;
-        let history = history.iter().filter(|(facts, _)| is_in(facts)).map(|(_, files)| files);
-        copy_history_files(history, &data_dir.views, identity)?;
-        if copied == 0 && events_begin.position > 0 && part.after == 0 {
+        let is_usable = |facts: &SnapshotFacts| {
+            is_in(facts)
+                && history.iter().any(|(saved, files)| saved == facts && files.problems.is_empty())
+        };
+        let has_intact = history.iter().any(|(facts, _)| is_usable(facts));
+        let lacks_history = !has_intact && events_begin.position > 0 && part.after == 0;
+        let problems = Vec::from_iter(history.iter().flat_map(|(_, files)| files.problems.clone()));
+        ensure!(
+            !lacks_history || !part.needs_history,
+            "the copy would lack the fills, closed orders and candles up to command {}, which retention has \
+             removed from the log: {}. Keep your last backup. A restart of the exchange rebuilds what it can",
+            events_begin.sequence,
+            problems.first().map_or("no saved views are intact", String::as_str)
+        );
+        problems.iter().for_each(|problem| warn!("not copied: {problem}"));
+        if lacks_history {
             warn!(
-                "the copy has no saved views, so it lacks the fills, closed orders and candles up to command {}",
+                "the copy has no intact views, so it lacks fills, closed orders and candles up to command {}",
                 events_begin.sequence
             );
         }
+        // Damaged views are of use only if nothing else has the history.
+        let is_wanted =
+            |facts: &SnapshotFacts| if lacks_history { is_in(facts) } else { is_usable(facts) };
+        copy_snapshots(&views, &storage, &data_dir.views, identity, &is_wanted)?;
+        let history = history.iter().filter(|(facts, _)| is_wanted(facts)).map(|(_, files)| files);
+        copy_history_files(history, &data_dir.views, identity)?;
     }
     let durable = DurableFacts {
         identity,
@@ -358,7 +378,6 @@ fn copy_history_files<'a>(
 ) -> Result<()> {
     let mut contents = BTreeMap::new();
     for files in snapshots {
-        files.problems.iter().for_each(|problem| warn!("not copied: {problem}"));
         contents.extend(files.contents().map(|(entry, bytes)| (entry.number, (entry, bytes))));
     }
     SavedFiles::write_copies(into, identity.cluster, contents.into_values())

@@ -105,6 +105,7 @@ impl Links {
         mut may_wait: impl FnMut() -> Result<()>,
     ) -> Result<()> {
         let mut receiver = SnapshotReceiver::new(gap.leader, gap.first_index);
+        let mut damaged_nodes = BTreeSet::new();
         loop {
             may_wait()?;
             if let Some((from, request)) = receiver.next_request(&self.early) {
@@ -112,6 +113,17 @@ impl Links {
             }
             self.listen(POLL_INTERVAL, |node, message| receiver.handle_message(node, message))?;
             let Some(state) = receiver.state() else { continue };
+            // Such a snapshot is taken only when its node's turn comes again, so no other had a better one.
+            if received_snapshot::lacks_history_files(state)
+                && damaged_nodes.insert(receiver.sender())
+            {
+                warn!(
+                    "the history of node {} is damaged, so the other nodes are asked",
+                    receiver.sender().0
+                );
+                receiver.discard();
+                continue;
+            }
             let (storage, data) = (options.storage.as_ref(), &options.data);
             if received_snapshot::save(storage, data, state, gap.first_index)? {
                 return Ok(());

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use bus::{DataDir, SavedViews};
+use bus::{DataDir, SavedViews, ViewParts};
 use engine::Engine;
 use history_files::{FileEntry, SavedFiles};
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
@@ -139,6 +139,13 @@ impl<'a> ReceivedSnapshot<'a> {
             history_files,
         })
     }
+}
+
+/// Whether the sender has left out history files, because they are damaged there.
+pub(crate) fn lacks_history_files(bytes: &[u8]) -> bool {
+    let Ok(received) = ReceivedSnapshot::read(bytes, Path::new(NAME)) else { return false };
+    let Some((facts, views)) = received.history else { return false };
+    ViewParts::of(facts.schema, views).history_files().len() > received.history_files.len()
 }
 
 /// Saves a received snapshot for the next start. Fails if it is damaged. Returns false if it is too old for

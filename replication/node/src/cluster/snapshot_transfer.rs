@@ -211,6 +211,10 @@ impl SnapshotReceiver {
         }
     }
 
+    pub(crate) fn sender(&self) -> NodeId {
+        self.from
+    }
+
     /// The request to send now, if any, and the linked node to send it to.
     pub(crate) fn next_request(&mut self, linked: &BTreeSet<NodeId>) -> Option<(NodeId, Vec<u8>)> {
         if self.waits_since.elapsed() >= RETRY_DELAY {

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -15,6 +16,7 @@ use test_support::until;
 use super::api::{now_ms, rows, units};
 use super::child::{Server, Setting, command, output};
 use super::cluster::{begin, copy_key, is_ready, peer_addresses, setting, start_all};
+use super::http::Http;
 
 const SYMBOL: &str = "LTCUSDT";
 const ACCOUNTS: [&str; 2] = ["demo-a", "demo-b"];
@@ -287,6 +289,63 @@ fn a_lost_file_is_rebuilt_from_the_log_as_far_as_that_reaches() {
             model.check(&server);
         }
     }
+}
+
+#[test]
+fn a_damaged_block_fails_its_queries_and_a_backup_and_costs_no_other_rows() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting =
+        with_retention(Setting::quiet(folder.path(), "").set("log.segment_bytes", "65536"));
+    let mut model = Model::new();
+    let server = setting.start();
+    for _ in 0..4 {
+        model.trade(&server, 100);
+        take_snapshot(&server, &setting);
+    }
+    until("retention", || has_lost_its_start(&setting));
+    // Its block is neither the first of the buyer's orders nor in the remaining log.
+    let (damaged_id, name, _) = model.closed[0][110].clone();
+    for path in files(&setting, "history-") {
+        let bytes = fs::read(&path).unwrap();
+        let name = name.as_str().unwrap().as_bytes();
+        let file = fs::File::options().write(true).open(path).unwrap();
+        for offset in (0..bytes.len()).filter(|offset| bytes[*offset..].starts_with(name)) {
+            file.write_all_at(&[bytes[offset] ^ 1], offset as u64).unwrap();
+        }
+    }
+    let check = |server: &Server| {
+        let mut trader = server.trader(ACCOUNTS[0]);
+        let mut query = |id: u64| {
+            trader.call("GET", "/api/v3/order", &[("symbol", SYMBOL), ("orderId", &id.to_string())])
+        };
+        assert_eq!(query(damaged_id).rejection(), (500, -1000));
+        for (id, name, _) in [&model.closed[0][0], model.closed[0].last().unwrap()] {
+            assert_eq!(&query(*id).ok()["clientOrderId"], name);
+        }
+        assert!(Http::new(&server.http).get("/readyz").text.contains("history: a block"));
+    };
+    check(&server);
+    let backup = folder.path().join("backup");
+    let error = output(|out| copies::backup(&setting.data(), &backup, out)).unwrap_err();
+    assert!(error.contains("the copy would lack") && !backup.exists(), "{error}");
+    server.stop();
+    check(&setting.start());
+}
+
+#[test]
+fn a_fork_without_saved_views_has_the_history_of_its_whole_log() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = with_small_limits(Setting::quiet(folder.path(), ""));
+    let mut model = Model::new();
+    let server = setting.start();
+    model.trade(&server, 30);
+    server.stop();
+    fs::remove_dir_all(setting.data().join("views")).unwrap();
+    let other = tempfile::tempdir().unwrap();
+    let fork =
+        with_small_limits(Setting::quiet(other.path(), "")).set("history.replay_bytes_max", "0");
+    output(|out| copies::fork(&setting.data(), None, &fork.data(), out)).unwrap();
+    model.check(&fork.start());
 }
 
 /// Returns a launcher whose program sees a file system of 8 MiB in this folder.
