@@ -18,6 +18,7 @@ pub mod latency;
 pub mod mirror;
 pub mod options;
 pub mod request_log;
+pub mod secret_filter;
 pub mod state;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

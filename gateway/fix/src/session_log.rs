@@ -1,7 +1,8 @@
-//! Log lines about failed Logons and ended sessions. A client's text is quoted, and never includes a password.
+//! Log lines about failed Logons and ended sessions. A client's text is quoted, and has its secrets hidden.
 
 use std::time::{Duration, Instant};
 
+use gateway_core::secret_filter::SECRETS;
 use gateway_core::wire::outbox::Close;
 use parking_lot::Mutex;
 use tracing::{info, warn};
@@ -17,6 +18,7 @@ static WINDOW: Mutex<Option<(Instant, u32)>> = Mutex::new(None);
 pub(crate) fn logon_failed(client: &Client, comp_id: &str, reason: &str) {
     if is_within_limit() {
         let (port, address) = (client.role.as_str(), client.peer.address);
+        let [comp_id, reason] = [comp_id, reason].map(|text| SECRETS.hide(text));
         warn!("FIX {port}: the Logon of {comp_id:?} from {address} has failed: {reason:?}");
     }
 }
@@ -24,6 +26,7 @@ pub(crate) fn logon_failed(client: &Client, comp_id: &str, reason: &str) {
 pub(crate) fn ended(client: &Client, comp_id: &str, reason: &str) {
     if is_within_limit() {
         let (port, address) = (client.role.as_str(), client.peer.address);
+        let [comp_id, reason] = [comp_id, reason].map(|text| SECRETS.hide(text));
         info!("FIX {port}: {comp_id:?} from {address} is disconnected: {reason:?}");
     }
 }

@@ -4,6 +4,7 @@ use methods::Method;
 
 use super::problems::Problem;
 use crate::error::ApiError;
+use crate::secret_filter::HIDDEN;
 
 /// A rejection of another request than an order is listed once it has happened this often.
 const REPEATED: u64 = 3;
@@ -79,6 +80,7 @@ pub(super) fn of_stream(
             "spot has retired listen keys: use userDataStream.subscribe.signature. One of futures works only below /private"
                 .to_owned()
         }
+        _ if symbol == HIDDEN => "a listen key is a stream's whole name: subscribe to it without `@`".to_owned(),
         _ if symbol.chars().any(char::is_uppercase) => "the symbol of a stream must be in lower case".to_owned(),
         Silence::OtherPath(path) => {
             format!("since 2026-04-23 Binance sends it only below {path}: connect to {path}/ws, or update the client library")

@@ -19,6 +19,7 @@ use protocol::{AccountId, ApiKey, Stamp};
 use crate::error::ApiError;
 use crate::json::Json;
 use crate::options::{Options, Time};
+use crate::secret_filter::{HIDDEN, SECRETS};
 use crate::state::Views;
 use advice::Rejected;
 pub use advice::Silence;
@@ -34,7 +35,8 @@ const PARAMS_LENGTH_MAX: usize = 1_000;
 const RESPONSE_LENGTH_MAX: usize = 2_000;
 /// A parameter whose name has one of these is not shown.
 const SECRET_WORDS: [&str; 5] = ["key", "secret", "signature", "token", "pass"];
-const HIDDEN: &str = "(hidden)";
+/// Secrets are hidden this far beyond a cut, in bytes, so that no part of one is left before it.
+const SECRET_BYTES_MAX: usize = 1_024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Via {
@@ -147,19 +149,19 @@ impl RequestLog {
             log: Arc::clone(self),
             entry: Entry {
                 account: account.map(|account| account.name.to_string()),
-                params: shown_params(&params),
+                params: shown(&joined(&params), PARAMS_LENGTH_MAX),
                 ..Entry::new(received.via, received.name)
             },
             is_futures: received.is_futures,
             method: received.method,
             account: account.map(|account| account.id),
-            symbol: symbol.map(|(_, symbol)| cut(symbol, NAME_LENGTH_MAX)),
+            symbol: symbol.map(|(_, symbol)| shown(symbol, NAME_LENGTH_MAX)),
             candles: is_for_candles.then(|| Wanted::of(&params)).flatten(),
             received: now,
         }))
     }
 
-    /// Adds a subscription to a stream. `name` must not be a listen key.
+    /// Adds a subscription to a stream.
     pub fn add_stream(&self, name: &str, is_futures: bool, silence: Option<Silence<'_>>) {
         let mut entry = Entry::new(Via::Stream, name);
         let mut state = self.state.lock();
@@ -167,6 +169,14 @@ impl RequestLog {
         entry.response = match silence {
             None => "subscribed".to_owned(),
             Some(silence) => {
+                let symbol;
+                let silence = match silence {
+                    Silence::NoSuchSymbol(name) => {
+                        symbol = shown(name, NAME_LENGTH_MAX);
+                        Silence::NoSuchSymbol(&symbol)
+                    }
+                    other => other,
+                };
                 let problem =
                     advice::of_stream(&entry.request, silence, is_futures, self.is_recorded);
                 let response = format!("subscribed, but it can never send: {}", problem.advice);
@@ -231,7 +241,7 @@ impl LoggedRequest {
                 let is_secret = matches!(kind, Some(Kind::ListenKey | Kind::Session));
                 self.entry.status = 200;
                 self.entry.response =
-                    cut(if is_secret { HIDDEN } else { body }, RESPONSE_LENGTH_MAX);
+                    shown(if is_secret { HIDDEN } else { body }, RESPONSE_LENGTH_MAX);
                 if let Some(problem) = self.candles.and_then(|wanted| wanted.problem(body)) {
                     state.problems.count(problem, 1);
                 }
@@ -245,7 +255,7 @@ impl LoggedRequest {
             Err(error) => {
                 self.entry.status = error.status;
                 self.entry.code = Some(error.code);
-                self.entry.response = cut(&error.message, RESPONSE_LENGTH_MAX);
+                self.entry.response = shown(&error.message, RESPONSE_LENGTH_MAX);
                 let rejected = Rejected {
                     name: &self.entry.request,
                     method: self.method,
@@ -255,6 +265,9 @@ impl LoggedRequest {
                     is_recorded: self.log.is_recorded,
                 };
                 if let Some((problem, listed_from)) = advice::of_rejection(&rejected, error) {
+                    let text = SECRETS.hide(&problem.text).into_owned();
+                    let advice = SECRETS.hide(&problem.advice).into_owned();
+                    let problem = Problem { text, advice, ..problem };
                     state.problems.count(problem, listed_from);
                 }
             }
@@ -279,7 +292,7 @@ impl Entry {
         Entry {
             via,
             account: None,
-            request: cut(request, NAME_LENGTH_MAX),
+            request: shown(request, NAME_LENGTH_MAX),
             params: String::new(),
             status: 0,
             code: None,
@@ -306,18 +319,22 @@ impl Entry {
     }
 }
 
-fn shown_params(params: &[(&str, &str)]) -> String {
-    let shown = params.iter().map(|&(name, value)| {
+fn joined(params: &[(&str, &str)]) -> String {
+    let pairs = params.iter().map(|&(name, value)| {
         let lower = name.to_ascii_lowercase();
         let is_secret = SECRET_WORDS.iter().any(|word| lower.contains(word));
         format!("{name}={}", if is_secret { HIDDEN } else { value })
     });
-    cut(&Vec::from_iter(shown).join(" "), PARAMS_LENGTH_MAX)
+    Vec::from_iter(pairs).join(" ")
 }
 
-fn cut(text: &str, length_max: usize) -> String {
+/// A client's text without secrets, cut to this many characters.
+fn shown(text: &str, length_max: usize) -> String {
+    let read = text.char_indices().nth(length_max + SECRET_BYTES_MAX);
+    let text = SECRETS.hide(read.map_or(text, |(end, _)| &text[..end]));
     match text.char_indices().nth(length_max) {
         Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
+        None if read.is_some() => format!("{text}…"),
+        None => text.into_owned(),
     }
 }

@@ -18,6 +18,7 @@ use crate::error::ApiError;
 use crate::latency::Latency;
 use crate::options::{Options, Time};
 use crate::request_log::RequestLog;
+use crate::secret_filter::SECRETS;
 
 /// The most order-by-order snapshots that are encoded at a time.
 const SNAPSHOTS_MAX: usize = 64;
@@ -57,6 +58,9 @@ impl SharedState {
     ) -> Result<SharedState, String> {
         let mut seed = [0u8; 8];
         host.secrets.random(&mut seed)?;
+        if let Some(token) = &options.admin_token {
+            SECRETS.add(token.as_bytes());
+        }
         let (node, since) =
             (Arc::clone(&host), host.stage_timer.as_ref().map(|it| it.times_since()));
         let stage_times = Box::new(move |sequence| {

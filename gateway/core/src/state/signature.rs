@@ -20,6 +20,7 @@ use ring::{digest, hmac};
 use rustc_hash::FxSeededState;
 
 use super::Host;
+use crate::secret_filter::SECRETS;
 use der::PublicKey;
 pub use invalid_key::{InvalidKey, KEY_TEXT_LENGTH_MAX, RSA_BITS_MAX, RSA_BITS_MIN};
 
@@ -172,9 +173,11 @@ impl Verifiers {
     /// Adds a key. If its secret cannot be decrypted here, no signature is valid for it.
     pub(super) fn add(&mut self, added: &KeyAdded, host: &Host) {
         let material = added.material.as_bytes();
+        SECRETS.add(added.key.as_bytes());
         let verifier = match added.kind {
             KeyKind::Hmac => {
                 let secret = host.secrets.unseal(&added.key, material).ok();
+                secret.iter().for_each(|secret| SECRETS.add(secret));
                 secret.and_then(|secret| Verifier::new(added.kind, &secret).ok())
             }
             KeyKind::Ed25519 | KeyKind::Rsa => Verifier::new(added.kind, material).ok(),

@@ -120,3 +120,31 @@ fn an_exchange_that_is_no_demo_keeps_no_requests() {
     let server = Setting::quiet(folder.path(), "").start();
     assert_eq!(server.admin("GET", "requests", &Value::Null).rejection().0, 403);
 }
+
+#[test]
+fn a_secret_is_hidden_wherever_a_bot_puts_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
+    let own = server.demo_key("A");
+    let mut bot = Bot::new(&server, &own);
+    let created = bot.send("POST", "/fapi/v1/listenKey").ok();
+    let secrets = [created["listenKey"].as_str().unwrap(), &own.key, &own.secret];
+    let mut stream = Socket::open(&server.ws, "/ws");
+    for secret in secrets {
+        bot.send("GET", &format!("/unknown/{secret}"));
+        bot.send("GET", &format!("/api/v3/depth?symbol={secret}"));
+        bot.send("GET", &format!("/api/v3/depth?symbol=LTCUSDT&{secret}=1"));
+        let name = format!("{secret}@ORDER_TRADE_UPDATE");
+        stream.send(json!({ "id": 1, "method": "SUBSCRIBE", "params": [name] }).to_string());
+        stream.next();
+    }
+    let [requests, problems] =
+        ["requests", "problems"].map(|route| server.admin("GET", route, &Value::Null).ok());
+    assert!(requests.to_string().contains("/unknown/(hidden)"), "{requests}");
+    let logged = server.process.output();
+    let logged = logged.lines().filter(|line| line.contains("your bot"));
+    let shown = format!("{requests}{problems}{}", String::from_iter(logged)).to_lowercase();
+    for secret in secrets {
+        assert!(!shown.contains(&secret.to_lowercase()), "{shown}");
+    }
+}

@@ -1,0 +1,121 @@
+//! Hides secrets in a client's text by their value, wherever the client has put them.
+
+use std::borrow::Cow;
+use std::ops::Range;
+use std::sync::LazyLock;
+
+use parking_lot::RwLock;
+use rustc_hash::FxHashMap;
+
+pub(crate) const HIDDEN: &str = "(hidden)";
+
+/// Shorter ones would match ordinary words. They are hidden only in the parameters that should have them.
+const SECRET_LENGTH_MIN: usize = 6;
+/// Listen keys, HMAC signatures and Binance's own keys are longer words than this, and client order ids are shorter.
+const WORD_LENGTH_MAX: usize = 40;
+/// The same for signatures in base64, which may be percent-encoded.
+const BASE64_LENGTH_MAX: usize = 80;
+
+type Prefix = [u8; SECRET_LENGTH_MIN];
+
+/// The API keys, secrets and tokens that this process has seen. Deleted ones stay, because they may be in use elsewhere.
+pub static SECRETS: LazyLock<SecretFilter> = LazyLock::new(SecretFilter::default);
+
+#[derive(Default)]
+pub struct SecretFilter {
+    by_prefix: RwLock<FxHashMap<Prefix, Vec<Vec<u8>>>>,
+}
+
+impl SecretFilter {
+    pub fn add(&self, secret: &[u8]) {
+        let Some(prefix) = prefix_of(secret) else { return };
+        let mut by_prefix = self.by_prefix.write();
+        let secrets = by_prefix.entry(prefix).or_default();
+        if secrets.iter().all(|known| known != secret) {
+            secrets.push(secret.into());
+            // One secret may begin with another.
+            secrets.sort_by_key(|known| std::cmp::Reverse(known.len()));
+        }
+    }
+
+    /// Replaces the known secrets, and whatever looks like a key or a signature. Case is ignored, because clients
+    /// change it in the names of streams.
+    pub fn hide<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        let bytes = text.as_bytes();
+        let mut found = self.known_in(bytes);
+        found.extend(runs_longer_than(WORD_LENGTH_MAX, bytes, u8::is_ascii_alphanumeric));
+        let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/%".contains(byte);
+        found.extend(runs_longer_than(BASE64_LENGTH_MAX, bytes, is_base64));
+        if found.is_empty() {
+            return Cow::Borrowed(text);
+        }
+        found.sort_by_key(|range| range.start);
+        let mut shown = Vec::new();
+        let mut position = 0;
+        for range in found {
+            if range.start >= position {
+                shown.extend_from_slice(&bytes[position..range.start]);
+                shown.extend_from_slice(HIDDEN.as_bytes());
+            }
+            position = position.max(range.end);
+        }
+        shown.extend_from_slice(&bytes[position..]);
+        Cow::Owned(String::from_utf8_lossy(&shown).into_owned())
+    }
+
+    fn known_in(&self, bytes: &[u8]) -> Vec<Range<usize>> {
+        let by_prefix = self.by_prefix.read();
+        let secret_at = |start: usize| {
+            let rest = &bytes[start..];
+            let begins_with = |secret: &&[u8]| {
+                rest.get(..secret.len()).is_some_and(|begin| begin.eq_ignore_ascii_case(secret))
+            };
+            let secret =
+                by_prefix.get(&prefix_of(rest)?)?.iter().map(Vec::as_slice).find(begins_with)?;
+            Some(start..start + secret.len())
+        };
+        (0..bytes.len()).filter_map(secret_at).collect()
+    }
+}
+
+fn prefix_of(bytes: &[u8]) -> Option<Prefix> {
+    Some(bytes.first_chunk()?.map(|byte| byte.to_ascii_lowercase()))
+}
+
+fn runs_longer_than(
+    length: usize,
+    bytes: &[u8],
+    is_in_run: impl Fn(&u8) -> bool,
+) -> Vec<Range<usize>> {
+    let mut runs = Vec::new();
+    let mut start = 0;
+    for run in bytes.split(|byte| !is_in_run(byte)) {
+        if run.len() > length {
+            runs.push(start..start + run.len());
+        }
+        start += run.len() + 1;
+    }
+    runs
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_secret_is_hidden_at_any_place_and_in_any_case() {
+        let filter = SecretFilter::default();
+        filter.add(b"alice-key");
+        filter.add(b"alice-key-2");
+        let listen_key = "aB3".repeat(20);
+        let signature = "ab+/CD%2B1".repeat(9);
+        for secret in ["alice-key", "ALICE-KEY", "alice-key-2", &listen_key, &signature] {
+            for (before, after) in [("", ""), ("é ", "@trade"), ("{\"a\":\"", "\"}=")] {
+                let text = format!("{before}{secret}{after}");
+                assert_eq!(filter.hide(&text), format!("{before}{HIDDEN}{after}"));
+            }
+        }
+        let plain = format!("GET /fapi/v1/leverageBracket alice {}", "x".repeat(36));
+        assert_eq!(filter.hide(&plain), plain);
+    }
+}
