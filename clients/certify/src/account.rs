@@ -3,6 +3,7 @@
 use anyhow::{Result, ensure};
 use clap::Args;
 use protocol::instrument::AssetName;
+use protocol::text::is_name;
 use protocol::{Amount, Price, SCALE};
 
 use crate::text::decimal;
@@ -72,7 +73,8 @@ impl AccountFlags {
 pub fn funds(text: &str) -> Result<(AssetName, Amount), &'static str> {
     let parsed = text.split_once('=').and_then(|(asset, amount)| {
         let amount = Amount::parse(amount.trim()).ok().filter(|amount| !amount.is_zero())?;
-        Some((AssetName::new(&asset.trim().to_uppercase()).ok()?, amount))
+        let asset = Some(asset.trim()).filter(|asset| is_name(asset))?;
+        Some((AssetName::new(&asset.to_uppercase()).ok()?, amount))
     });
     parsed.ok_or("expected an asset and an amount above 0, as in USDT=10000")
 }
@@ -95,6 +97,12 @@ fn rate(text: &str) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_asset_has_no_invisible_characters() {
+        assert_eq!(funds(" usdt =1").unwrap().0.as_str(), "USDT");
+        assert!(funds("A\u{1b}[2J=1").is_err() && funds("=1").is_err());
+    }
 
     #[test]
     fn a_fee_is_one_rate_or_two() {

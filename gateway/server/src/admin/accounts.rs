@@ -238,6 +238,9 @@ impl Admin<'_> {
             AssetName::new(&requested.asset).map_err(|_| rejection(404, "no such asset"))?;
         let envelope = Envelope::INTERNAL;
         if requested.creates_asset {
+            if !is_name(&requested.asset) {
+                return Err(rejection(400, "asset: a name without spaces or invisible characters"));
+            }
             self.ensure(DefineAsset { envelope, name: asset }).await?;
         }
         self.execute(Transfer { envelope, transfer, account, asset, direction, amount }).await?;

@@ -1,6 +1,6 @@
 //! Tests of markets with generated prices, and of the commands that steer them.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::api::{DAY_MS, Trader, rows, units};
 use super::child::{Server, Setting, command};
@@ -95,6 +95,9 @@ fn a_still_price_moves_by_trading_and_deposits_show_in_the_wallet_routes() {
 
     assert!(steer(&setting, &["deposit", "LDBNB=3"]).unwrap_err().contains("--new-asset"));
     steer(&setting, &["deposit", "LDBNB=3", "--new-asset"]).unwrap();
+    let hidden =
+        json!({ "account": "demo-a", "asset": "A\u{1b}", "amount": "1", "createsAsset": true });
+    assert_eq!(server.admin("POST", "deposits", &hidden).status, 400);
     steer(&setting, &["deposit", "LTC=2", "USDT.F=6000"]).unwrap();
     let mut owner = Trader::new(&server, &server.demo_key("A"));
     let held = owner.call("POST", "/sapi/v3/asset/getUserAsset", &[]).ok();
