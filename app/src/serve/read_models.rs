@@ -106,6 +106,8 @@ pub(super) fn restore(engine: &Engine, models: &mut ReadModels, state: &mut Venu
     lists.into_iter().for_each(|list| models.views.accounts.restore_list(list));
     orders.into_iter().for_each(|order| models.views.accounts.restore(order));
     models.views.accounts.begin_after(stamp, engine.last_order_list());
+    models.views.accounts.skipped_ids =
+        engine.epochs().promotions.iter().map(|promoted| promoted.id_gap).sum();
     references(engine, state, &mut models.views.market);
     models.views.order_books = Some(order_books(engine));
     models.fix_sessions.is_incomplete = models.views.controls.rules_version >= RULES_FIX;

@@ -11,6 +11,8 @@ use protocol::{OrderId, TransferDirection, notional};
 use super::*;
 use crate::futures::margin::settings;
 
+const INCOME_IDS_PER_COMMAND: u64 = 1_000;
+
 impl Accounts {
     #[inline]
     pub fn is_contract(&self, instrument: InstrumentId) -> bool {
@@ -121,6 +123,7 @@ impl Accounts {
     pub(crate) fn apply_futures(&mut self, event: &Event, stamp: Stamp) -> Option<()> {
         let kept = self.retention;
         match event {
+            Event::Promoted(promoted) => self.skipped_ids += promoted.id_gap,
             Event::ContractDefined(it) => self.contracts.define(it),
             Event::ContractPricesSet(it) => {
                 self.contracts.set_mark(it.instrument, it.mark).then_some(())?;
@@ -145,7 +148,7 @@ impl Accounts {
             Event::PositionChanged(it) => {
                 let ContractDefined { wallet, insurance, .. } =
                     self.contracts.get(it.instrument)?.defined;
-                let row = Income::transfer(wallet, Amount::ZERO, self.sequence, stamp);
+                let row = Income::transfer(wallet, Amount::ZERO, self.first_income_id(), stamp);
                 self.futures_mut(it.account)?.position_changed(it, row, kept);
                 // The insurance account is the other side of this payment, and has no event for it.
                 if it.cause == PositionCause::Insurance {
@@ -186,9 +189,15 @@ impl Accounts {
         Some(())
     }
 
+    /// The id of the current command's first income. All nodes agree on it.
+    fn first_income_id(&self) -> u64 {
+        self.sequence.0.saturating_mul(INCOME_IDS_PER_COMMAND).saturating_add(self.skipped_ids)
+    }
+
     /// Records a transfer as income, if the asset is a wallet.
     fn transferred(&mut self, account: AccountId, asset: AssetId, amount: Amount, stamp: Stamp) {
-        let (row, kept) = (Income::transfer(asset, amount, self.sequence, stamp), self.retention);
+        let (row, kept) =
+            (Income::transfer(asset, amount, self.first_income_id(), stamp), self.retention);
         if self.contracts.is_wallet(asset)
             && let Some(futures) = self.futures_mut(account)
         {
@@ -204,7 +213,7 @@ impl Accounts {
         stamp: Stamp,
     ) -> Option<()> {
         let (wallet, kept) = (self.contracts.get(event.instrument)?.defined.wallet, self.retention);
-        let row = Income::transfer(wallet, Amount::ZERO, self.sequence, stamp);
+        let row = Income::transfer(wallet, Amount::ZERO, self.first_income_id(), stamp);
         let realised = self.futures_mut(event.account)?.filled(event, row, kept);
         let outcomes = &mut self.activity(event.account, event.instrument)?.outcomes;
         outcomes.push(&FillOutcome { position_side, realised });

@@ -227,6 +227,8 @@ pub struct Accounts {
     next_options: Option<ContractOptionsSet>,
     /// The current command.
     sequence: Sequence,
+    /// How far all forced promotions together have moved the ids of income ahead.
+    pub skipped_ids: u64,
 }
 
 impl Accounts {
@@ -249,6 +251,7 @@ impl Accounts {
             next_terms: None,
             next_options: None,
             sequence: Sequence(0),
+            skipped_ids: 0,
         }
     }
 
@@ -281,6 +284,7 @@ impl Accounts {
                     it.balances.iter().map(|(asset, balance)| ((it.id, *asset), *balance))
                 })
                 .collect(),
+            skipped_ids: self.skipped_ids,
             names: self.names.clone(),
             keys: self.keys.clone(),
             orders,

@@ -120,6 +120,13 @@ record! { 0x03a1, length 53,
     }
 }
 
+record! { 0x03a2, length 8,
+    /// Saved only after a forced promotion.
+    pub struct SkippedIdsState {
+        pub count: u64,
+    }
+}
+
 /// The orders that a load has seen.
 #[derive(Default)]
 struct LoadedOrders {
@@ -164,6 +171,9 @@ impl Accounts {
     fn save_records(&self) -> Writer {
         let mut writer = Writer::default();
         writer.write(&VenueLimitsSet { limits: self.limits });
+        if self.skipped_ids > 0 {
+            writer.write(&SkippedIdsState { count: self.skipped_ids });
+        }
         self.fees.each(|fees| writer.write(&fees));
         for &account in &self.fees.bnb_burn {
             writer.write(&BnbBurnSet { account, is_enabled: true });
@@ -283,6 +293,10 @@ impl Accounts {
             | PositionModeSet::KIND
             | PositionSettingsSet::KIND => {
                 self.apply_futures(&Event::decode(view)?, Stamp(0)).is_some()
+            }
+            SkippedIdsState::KIND => {
+                self.skipped_ids = view.decode::<SkippedIdsState>()?.count;
+                true
             }
             MarginChange::KIND => {
                 let change: MarginChange = view.decode()?;

@@ -223,8 +223,7 @@ fn renamed(id: u64, before: &str, name: &str) -> Event {
 #[test]
 fn the_transfers_of_a_snapshot_are_not_new_income() {
     let mut accounts = accounts(10);
-    let (row, kept) =
-        (Income::transfer(AssetId(1), Amount(5), Sequence(0), Stamp(2)), accounts.retention);
+    let (row, kept) = (Income::transfer(AssetId(1), Amount(5), 0, Stamp(2)), accounts.retention);
     accounts.futures_mut(ALICE).unwrap().add_income(row, kept);
     assert_eq!(accounts.account(ALICE).unwrap().futures.income.len(), 1);
     accounts.begin_after(Stamp(2), OrderListId::NONE);

@@ -68,6 +68,11 @@ impl Connection {
         messages_max: Option<u32>,
     ) -> Result<(Connection, Update), String> {
         let mut response = Outgoing::logon(logon.heartbeat, logon.resets);
+        if !logon.resets && !starts_anew && store.may_repeat_numbers(account, &name, logon.number) {
+            return Err("This exchange has taken over from a lost site, and lacks the last messages of this \
+                        session. Log on with ResetSeqNumFlag (141), and ask for the status of your orders."
+                .into());
+        }
         if store.session(account, &name).is_none() {
             let connected = store
                 .of_account(account)

@@ -146,6 +146,8 @@ pub struct Store {
     executed: FxHashMap<AccountId, ExecutedIds>,
     /// The store began at a snapshot of the engine, so it may lack sessions that other nodes have.
     pub is_incomplete: bool,
+    /// The time of the last forced promotion; 0 if there was none.
+    forced_at: Stamp,
     command: CommandState,
     changed: [AccountId; 2],
     /// A buffer that is reused for each report.
@@ -160,6 +162,7 @@ impl Store {
             owners: FxHashMap::default(),
             executed: FxHashMap::default(),
             is_incomplete: false,
+            forced_at: Stamp(0),
             command: CommandState::default(),
             changed: [AccountId::NONE; 2],
             scratch: Vec::new(),
@@ -173,6 +176,14 @@ impl Store {
 
     pub fn session(&self, account: AccountId, comp_id: &CompId) -> Option<&StoredSession> {
         self.of_account(account).iter().find(|it| it.comp_id == *comp_id)
+    }
+
+    /// Whether a Logon with this number continues a session of which a former primary may have sent more messages.
+    pub fn may_repeat_numbers(&self, account: AccountId, comp_id: &CompId, number: u32) -> bool {
+        match self.session(account, comp_id) {
+            Some(session) => session.started < self.forced_at,
+            None => number > 1 && self.forced_at > Stamp(0),
+        }
     }
 
     /// Returns the session that this connection is logged on to.
@@ -199,7 +210,8 @@ impl Store {
     /// Whether this event can change the store.
     #[inline]
     pub fn needs(&self, event: &Event) -> bool {
-        !self.sessions.is_empty() || matches!(event, Event::FixSessionUpdated(_))
+        !self.sessions.is_empty()
+            || matches!(event, Event::FixSessionUpdated(_) | Event::Promoted(_))
     }
 
     /// Applies one event, which the other read models have already applied.
@@ -295,6 +307,7 @@ impl Store {
                     self.end_command(command, &state);
                 }
             }
+            Event::Promoted(promoted) if promoted.id_gap > 0 => self.forced_at = command.stamp,
             Event::GatewayAdmitted(it) => self.disconnect_gateway((it.node, it.slot)),
             Event::OrderRenamed(it) => self.command.renamed_from = Some(it.client_order_id_before),
             _ => {

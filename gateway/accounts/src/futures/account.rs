@@ -7,16 +7,11 @@ use protocol::event::OrderFilled;
 use protocol::futures::{
     ContractOptions, MarginType, Position, PositionCause, PositionChanged, PositionSide,
 };
-use protocol::{
-    AccountId, AlgoId, Amount, AssetId, InstrumentId, Sequence, Stamp, TradeId, record,
-};
+use protocol::{AccountId, AlgoId, Amount, AssetId, InstrumentId, Stamp, TradeId, record};
 
 use super::algos::{AlgoOrder, Algos};
 use crate::order::Order;
 use crate::retention::{Kept, push_bounded};
-
-/// Income ids begin at this multiple of their command's sequence, so that all nodes agree on them.
-const INCOME_IDS_PER_COMMAND: u64 = 1_000;
 
 /// A futures wallet. Either part can be negative.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -95,15 +90,9 @@ pub struct Income {
 }
 
 impl Income {
-    /// Creates a transfer with the first id of its command.
-    pub(crate) const fn transfer(
-        asset: AssetId,
-        amount: Amount,
-        sequence: Sequence,
-        stamp: Stamp,
-    ) -> Income {
+    pub(crate) const fn transfer(asset: AssetId, amount: Amount, id: u64, stamp: Stamp) -> Income {
         Income {
-            id: sequence.0.saturating_mul(INCOME_IDS_PER_COMMAND),
+            id,
             kind: IncomeKind::Transfer,
             instrument: InstrumentId::NONE,
             asset,

@@ -3,8 +3,8 @@
 //!
 //! It is empty if there has never been a session. A number is a u32 unless a type is given.
 //!
-//! - The part: format 2; 1 if sessions may be missing, else 0; the number of sessions; the sessions; the number of
-//!   accounts; the ids of each.
+//! - The part: format 3; 1 if sessions may be missing, else 0; the number of sessions; the sessions; the number of
+//!   accounts; the ids of each; the time of the last forced promotion (u64).
 //! - Session: account; name (text); next inbound and next outbound number; sequence of the last logon or disconnect
 //!   (u64); owner; the count and the kept messages; the count and the unsent responses, each a request's number and
 //!   a message; the time of its last reset (u64).
@@ -15,7 +15,7 @@
 //! - Message: the index of its content, which sessions share. At its first use there follow the stamp (u64),
 //!   MsgType (text) and the body (text).
 //!
-//! Format 1 lacks the ids and the time of the reset.
+//! Format 2 lacks the time of the promotion, and format 1 also the ids and the time of the reset.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
@@ -28,8 +28,7 @@ use super::{ConnectionId, Owner, Store, StoredSession};
 use crate::executed::{Executed, ExecutedIds};
 use crate::message::StoredMessage;
 
-/// Format 1 lacks the start of each session, and the executed ClOrdIDs.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 
 #[derive(Default)]
 struct Writer {
@@ -194,6 +193,9 @@ impl<'a> Reader<'a> {
                 ExecutedIds { generations: [self.executed()?, self.executed()?] },
             );
         }
+        if format >= 3 {
+            store.forced_at = Stamp(u64::from_le_bytes(self.array()?));
+        }
         self.rest.is_empty().then_some(store)
     }
 }
@@ -201,7 +203,7 @@ impl<'a> Reader<'a> {
 impl Store {
     /// Serializes the store between two commands. The result is empty if there has never been a session.
     pub fn save(&self) -> Vec<u8> {
-        if self.sessions.is_empty() && !self.is_incomplete {
+        if self.sessions.is_empty() && !self.is_incomplete && self.forced_at == Stamp(0) {
             return Vec::new();
         }
         let mut writer = Writer::default();
@@ -217,6 +219,7 @@ impl Store {
         for (account, ids) in BTreeMap::from_iter(&self.executed) {
             writer.executed(*account, ids);
         }
+        writer.bytes.extend(self.forced_at.0.to_le_bytes());
         writer.bytes
     }
 
