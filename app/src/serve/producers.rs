@@ -163,7 +163,7 @@ impl GatewaySlot {
         }
         loader.catch_up()?;
         let reader = loader.reader;
-        for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {
+        for (symbol, past) in start.sources.iter().flat_map(Sources::all_pasts) {
             models.views.market.set_past(symbol, past);
         }
         for (instrument, past) in

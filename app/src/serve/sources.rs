@@ -1,7 +1,7 @@
 //! The markets that `serve` mirrors or plays. They are resolved before the data folder is touched.
 
-use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
@@ -55,6 +55,8 @@ pub(super) struct Sources {
     pub(super) past_trades: Vec<u64>,
     /// The histories that the views do not have yet, with the index of their listing: at most two for each.
     pasts: Receiver<(usize, Past)>,
+    /// The newest history of each live listing. A restart within this process needs it again.
+    downloaded: RefCell<BTreeMap<usize, Past>>,
     /// For each listing of a recording.
     pub(super) contract_pasts: Vec<ContractPast>,
     /// For each listing of generated prices, the model of its history.
@@ -202,6 +204,7 @@ impl Sources {
             rounds: Cell::new(rounds),
             past_trades,
             pasts,
+            downloaded: RefCell::default(),
             contract_pasts,
             models,
         }))
@@ -209,8 +212,24 @@ impl Sources {
 
     /// Returns the histories that have become available since the last call, with their symbols.
     pub(super) fn new_pasts(&self) -> impl Iterator<Item = (&str, Past)> {
-        let pasts = self.pasts.try_iter();
-        pasts.filter_map(|(at, past)| Some((self.instruments.get(at)?.symbol.as_str(), past)))
+        self.pasts.try_iter().filter_map(|(index, past)| {
+            if self.recorded_from.is_none() {
+                self.downloaded.borrow_mut().insert(index, past.clone());
+            }
+            self.with_symbol(index, past)
+        })
+    }
+
+    /// Returns the histories for views that are built anew.
+    pub(super) fn all_pasts(&self) -> impl Iterator<Item = (&str, Past)> {
+        let downloaded = self.downloaded.borrow().clone();
+        let earlier =
+            downloaded.into_iter().filter_map(|(index, past)| self.with_symbol(index, past));
+        earlier.chain(self.new_pasts())
+    }
+
+    fn with_symbol(&self, index: usize, past: Past) -> Option<(&str, Past)> {
+        Some((self.instruments.get(index)?.symbol.as_str(), past))
     }
 
     /// Lines of the banner.
