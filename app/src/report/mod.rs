@@ -139,6 +139,9 @@ fn offline_readers(data: &Path) -> Result<Readers> {
     let cursors = Cursors::anonymous()?;
     cursors.publish(CursorKind::Published, end.0, end.1);
     cursors.publish(CursorKind::Committed, commands, end.1);
+    if let Some(fenced) = folder.latest()?.epochs().fence {
+        cursors.set_fence(fenced.sequence.0);
+    }
     folder.readers(cursors.reader())
 }
 

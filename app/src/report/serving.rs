@@ -44,6 +44,7 @@ impl RunningReport {
         data: &Path,
         readers: &Readers,
         settings: &ReportSettings,
+        is_standby: bool,
         failure: Arc<OnceLock<String>>,
     ) -> Result<Option<RunningReport>> {
         super::register_after_move(data)?;
@@ -60,7 +61,7 @@ impl RunningReport {
             readers: readers.named(super::NAME),
             identity: file.identity,
             is_over: false,
-            may_lag: file.in_cluster,
+            may_lag: file.in_cluster || is_standby,
             in_memory: data_dir.in_memory,
             reporters: data_dir.reporters,
         };

@@ -12,7 +12,7 @@ use itch::receiver::Addresses;
 use node::NodeHandle;
 use node::offline::Folder;
 use replication::NodeId;
-use status::ItchState;
+use status::{ItchState, SiteRole};
 use tracing::warn;
 
 use super::read_models::begins_at;
@@ -71,6 +71,7 @@ impl PreparedItch {
             is_new,
             is_replicated: !start.is_single_node(),
             is_synced: start.config.local.durability == Durability::Sync,
+            is_standby: start.is_standby,
         };
         Publisher::start(self.sockets, &self.handle, log, start.config.local.gateway.tls.clone())
     }
@@ -128,7 +129,11 @@ struct Node {
 
 impl Exchange for Node {
     fn is_leader(&self) -> bool {
-        self.node.cluster_view().is_none_or(|view| view.status.leadership.leader == Some(self.id))
+        self.node.site_role() == SiteRole::Primary
+            && self
+                .node
+                .cluster_view()
+                .is_none_or(|view| view.status.leadership.leader == Some(self.id))
     }
 
     fn start_point(&self, is_newest: bool) -> Result<StartPoint> {

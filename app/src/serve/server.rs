@@ -83,9 +83,6 @@ impl Server {
         // The event store.
         let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } =
             start.recover(port.as_ref(), signals)?;
-        // Only a primary publishes to other machines.
-        let itch = itch.filter(|_| !start.is_standby);
-        start.itch.take_if(|_| itch.is_none());
         // The sequencer, replication, the order manager and the matching engine.
         let pipeline = Pipeline::start(start, node, sequence, sealer)?;
         let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
@@ -334,7 +331,13 @@ fn start_fanout(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<Fanou
 
 fn start_reporter(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<RunningReport>> {
     let failure = Arc::clone(&start.report_failure);
-    RunningReport::start(start.data(), &pipeline.readers, &start.config.local.report, failure)
+    RunningReport::start(
+        start.data(),
+        &pipeline.readers,
+        &start.config.local.report,
+        start.is_standby,
+        failure,
+    )
 }
 
 fn is_no_space(error: &anyhow::Error) -> bool {

@@ -118,6 +118,7 @@ pub struct EventReader {
     /// The value of the `published` cursor when the reader last caught up with it.
     published: u64,
     is_drained: bool,
+    stops_at_fence: bool,
     /// Events up to this cursor are not delivered; only their hash is checked.
     seen_before: Option<Cursor>,
     /// A reused buffer.
@@ -167,9 +168,16 @@ impl EventReader {
             slot,
             published: 0,
             is_drained: true,
+            stops_at_fence: false,
             seen_before: None,
             batch: Vec::new(),
         })
+    }
+
+    /// Makes it read nothing after a fence. A reader needs this if its output outlives the site, because the
+    /// successor's log continues from the fence with other commands.
+    pub fn stop_at_fence(&mut self) {
+        self.stops_at_fence = true;
     }
 
     /// Whether the last poll read everything that was published, and so ended at a command boundary.
@@ -282,7 +290,13 @@ impl EventReader {
         mut on_records: impl FnMut(Records<'_>, &LazyHash<'_>, &mut Option<CommandBegan>) -> Result<()>,
     ) -> Result<bool> {
         let (mut seen, mut is_drained) = (0, false);
+        let fence = if self.stops_at_fence { self.readers.cursors.fence() } else { None };
         while seen < events_max {
+            let tail = self.reader.tail();
+            if fence.is_some_and(|fence| tail.ends_command && tail.sequence >= fence) {
+                is_drained = true;
+                break;
+            }
             let Some(frame) = self.reader.next(published).context("event log")? else {
                 is_drained = true;
                 break;

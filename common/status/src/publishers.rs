@@ -1,7 +1,7 @@
 //! The status of the threads that publish market data to other machines.
 
 /// The status of the fan-out.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct FanoutState {
     /// Whether this node is the publisher.
     pub is_publishing: bool,
@@ -10,6 +10,8 @@ pub struct FanoutState {
     pub sequence: u64,
     pub messages: u64,
     pub failures: u64,
+    /// Why nothing is published at present, with the next step.
+    pub problem: Option<String>,
 }
 
 /// The status of the ITCH feed.

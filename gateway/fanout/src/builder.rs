@@ -54,7 +54,8 @@ impl MessageBuilder {
         subject: &str,
         topics: &[String],
     ) -> Result<MessageBuilder, FanoutError> {
-        let StartPoint { market, sequence, stamp, reader } = start;
+        let StartPoint { market, sequence, stamp, mut reader } = start;
+        reader.stop_at_fence();
         let begins = MessagePosition::after(sequence.0);
         let mut writer = Writer {
             subject: subject.to_owned(),
@@ -89,6 +90,11 @@ impl MessageBuilder {
             writer.end_batch(window);
         }
         Ok(false)
+    }
+
+    /// Whether the log ends before JetStream's last event.
+    pub(crate) fn is_behind_stream(&self) -> bool {
+        !self.writer.is_checked && self.reader.is_drained()
     }
 
     /// Whether every event of the log is in a message.

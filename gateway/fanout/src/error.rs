@@ -53,7 +53,7 @@ pub(crate) enum FanoutError {
     /// The stream has events up to this command that the log does not have.
     #[error(
         "the stream has events up to command {sequence} that this exchange does not have, as after \
-         a restored backup: delete the stream to publish all again, or set fanout.stream and \
+         a restored backup or a forced promotion: delete the stream to publish all again, or set fanout.stream and \
          fanout.subject to new names"
     )]
     Forked { sequence: u64 },

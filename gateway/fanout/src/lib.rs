@@ -20,6 +20,7 @@ mod window;
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Mutex, PoisonError};
 
 use async_nats::rustls::ClientConfig;
 use bus::EventReader;
@@ -28,6 +29,7 @@ use protocol::{Sequence, Stamp};
 use status::FanoutState;
 
 pub use address::Address;
+use error::FanoutError;
 pub use publisher::Fanout;
 
 /// The destination of the messages.
@@ -95,6 +97,8 @@ pub struct FanoutMetrics {
     pub messages: AtomicU64,
     /// Connections and messages that failed.
     pub failures: AtomicU64,
+    /// Why nothing is published at present, with the next step.
+    problem: Mutex<Option<String>>,
 }
 
 impl FanoutMetrics {
@@ -105,7 +109,13 @@ impl FanoutMetrics {
             sequence: self.sequence.load(Relaxed),
             messages: self.messages.load(Relaxed),
             failures: self.failures.load(Relaxed),
+            problem: self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone(),
         }
+    }
+
+    fn set_problem(&self, error: Option<&FanoutError>) {
+        let problem = error.map(|error| format!("fan-out: {error}"));
+        *self.problem.lock().unwrap_or_else(PoisonError::into_inner) = problem;
     }
 }
 

@@ -28,6 +28,8 @@ const FIRST_WAIT: Duration = Duration::from_millis(100);
 const WAIT_MAX: Duration = Duration::from_secs(10);
 /// With this many messages in flight, the events of several commands are batched into one message.
 const BATCH_THRESHOLD: usize = 64;
+/// A new leader may need this long to execute what the last one has published.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a stop waits for unpublished messages. The next start resumes with the rest.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -106,6 +108,7 @@ impl Publisher {
         while !self.is_stopping() {
             if !self.exchange.publishes() {
                 self.work = None;
+                self.metrics.set_problem(None);
                 thread::park_timeout(FIRST_WAIT);
                 continue;
             }
@@ -124,6 +127,9 @@ impl Publisher {
             self.metrics.failures.fetch_add(1, Ordering::Relaxed);
             if self.metrics.messages.load(Ordering::Relaxed) != before {
                 wait = FIRST_WAIT;
+            }
+            if !failure.is_transient() {
+                self.metrics.set_problem(Some(&failure));
             }
             if !self.logged_errors.contains(&discriminant(&failure)) && !failure.is_transient() {
                 self.exchange.log(&format!("{failure}; retrying until it works"));
@@ -217,6 +223,7 @@ impl Publisher {
         let Work { builder, window } = work;
         let mut acks: VecDeque<Ack> = VecDeque::new();
         let mut stop_at = None;
+        let connected_at = Instant::now();
         loop {
             connection.check()?;
             let mut has_more = false;
@@ -224,6 +231,10 @@ impl Publisher {
                 let length = window.len();
                 has_more = builder.poll(window, acks.len() >= BATCH_THRESHOLD)?;
                 window.mark(length, self.exchange.durability_mark());
+            }
+            // Otherwise the difference would show only when this log has as many commands as the stream.
+            if builder.is_behind_stream() && connected_at.elapsed() > CATCH_UP_TIMEOUT {
+                return Err(FanoutError::Forked { sequence: window.stored().events.sequence });
             }
             while acks.len() < IN_FLIGHT_MAX
                 && let Some(message) = window.get(acks.len())
@@ -274,6 +285,7 @@ impl Publisher {
         self.metrics.messages.fetch_add(1, Ordering::Relaxed);
         self.update_metrics(window);
         if !std::mem::take(&mut self.logged_errors).is_empty() {
+            self.metrics.set_problem(None);
             self.exchange.log("JetStream takes messages again; what was missed follows");
         }
         Ok(())

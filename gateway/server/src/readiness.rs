@@ -134,6 +134,8 @@ impl Problems {
         self.of_cluster(&gateway.host);
         self.of_site(&gateway.host);
         self.warnings.extend(gateway.host.itch.as_ref().and_then(|itch| itch.state().problem));
+        self.warnings
+            .extend(gateway.host.fanout.as_ref().and_then(|fanout| fanout.state().problem));
         self.warnings.extend(history_storage::damage().map(str::to_owned));
         let at = |name: &str| node.cursors.iter().find(|it| it.0 == name).map_or(0, |it| it.2);
         let unexecuted = at("committed").saturating_sub(at("applied"));

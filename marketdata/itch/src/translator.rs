@@ -128,6 +128,8 @@ impl Translator {
             Event::InstrumentStatusSet(set) => self.set_status(set.instrument, set.status, out),
             Event::IndicativeChanged(changed) => self.indicate(changed, out),
             Event::AuctionUncrossed(uncrossed) => self.uncross(uncrossed, out),
+            // The former primary has sent messages that this log lacks, so their numbers must not be used again.
+            Event::Promoted(promoted) if promoted.id_gap > 0 => self.session = None,
             Event::SourceTraded(traded) => {
                 let Some((locate, listing)) = self.listing(traded.instrument) else {
                     return Ok(());

@@ -160,6 +160,7 @@ impl LogFollower<'_> {
         let mut database = target.open()?;
         database.prepare()?;
         let mut state = ReportState::find(self.source, database.as_mut(), host)?;
+        state.reader.stop_at_fence();
         let mut durable_limit = DurableLimit::new(self.source, state.reader.position());
         let (mut since, mut written) = (None, Instant::now());
         loop {

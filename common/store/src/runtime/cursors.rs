@@ -31,6 +31,7 @@ pub enum CursorKind {
 
 const CURSORS: usize = 6;
 const CUTS_OFFSET: usize = LINE * (CURSORS + 1);
+const FENCE_OFFSET: usize = CUTS_OFFSET + 16;
 const _: () = assert!(CURSORS_FILE.bytes >= CUTS_OFFSET + LINE);
 
 impl CursorKind {
@@ -63,6 +64,7 @@ pub struct CursorPosition {
 ///   | header | appended        | committed | applied | published | …   | cuts            | …
 ///              position u64      position                                count u64
 ///              sequence u64      sequence                                last common u64
+///                                                                        fence u64
 /// ```
 #[derive(Clone, Debug)]
 pub struct Cursors {
@@ -103,6 +105,11 @@ impl Cursors {
         self.map.word(CUTS_OFFSET).fetch_add(1, Ordering::Release);
     }
 
+    /// Sets the command at which the exchange is fenced; 0 if it is not. Call it before that command is published.
+    pub fn set_fence(&self, sequence: u64) {
+        self.map.word(FENCE_OFFSET).store(sequence, Ordering::Release);
+    }
+
     /// The same cursors, only to be read.
     pub fn reader(&self) -> CursorsReader {
         CursorsReader { map: self.map.share(), _in_use: self.in_use.clone() }
@@ -131,6 +138,11 @@ impl CursorsReader {
     #[inline]
     pub fn load(&self, kind: CursorKind) -> CursorPosition {
         load(&self.map, kind)
+    }
+
+    /// The command at which the exchange is fenced, if it is.
+    pub fn fence(&self) -> Option<u64> {
+        Some(self.map.load(FENCE_OFFSET, Ordering::Acquire)).filter(|sequence| *sequence > 0)
     }
 
     /// Returns how often the event log was truncated since boot, and the last common sequence of the latest

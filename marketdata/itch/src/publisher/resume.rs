@@ -54,6 +54,8 @@ pub struct Log {
     pub is_replicated: bool,
     /// Every command is on disk before its messages are sent.
     pub is_synced: bool,
+    /// A standby only translates, so that it can continue the session after a switchover.
+    pub is_standby: bool,
 }
 
 /// The point at which reading begins.
@@ -105,7 +107,7 @@ impl Log {
         let boot = fs::read_to_string(self.data.join(FOLDER).join(BOOT_FILE));
         let survived =
             |text: String| self.is_synced || text == STOPPED || Some(text) == this_boot();
-        self.is_new || self.is_replicated || boot.is_ok_and(survived)
+        self.is_new || self.is_replicated || self.is_standby || boot.is_ok_and(survived)
     }
 
     /// Whether the log ends before this command, or has other events up to it.

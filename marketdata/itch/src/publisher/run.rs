@@ -181,7 +181,7 @@ impl<'a, 'scope> Feed<'a, 'scope> {
         if needs_new_session {
             self.begin_new_session(&mut state)?;
         }
-        if !log.is_replicated && (!self.can_continue || log.mark(false).is_err()) {
+        if !log.is_replicated && (!self.can_continue || log.mark(log.is_standby).is_err()) {
             self.can_continue = false;
             end_session(&log.data)?;
         }

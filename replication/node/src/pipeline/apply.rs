@@ -35,6 +35,9 @@ pub struct Apply {
     rules: u32,
     /// The epoch and the fence that other threads have been told.
     epoch: (u64, Option<Fenced>),
+    /// The command of the fence that readers have been told; 0 for none.
+    fence: u64,
+    is_in_memory: bool,
     /// The disk is full: nothing is applied until what was emitted can be written.
     is_stalled: bool,
     /// Records stage times. `None` if latency is not measured.
@@ -62,6 +65,8 @@ impl Apply {
             flags: Arc::clone(&shared.flags),
             rules,
             epoch: (0, None),
+            fence: 0,
+            is_in_memory: shared.data_dir.in_memory,
             is_stalled: false,
             times: None,
         }
@@ -126,12 +131,13 @@ impl Apply {
         let mut applied = false;
         while !self.is_stalled && self.apply_frame(committed)? {
             applied = true;
-            if self.events.is_batch_full() {
+            if self.announce_fence() || self.events.is_batch_full() {
                 self.publish()?;
             }
         }
         if applied {
             self.publish()?;
+            self.save_new_fence()?;
             self.publish_applied();
             self.snapshot_if_rules_changed()?;
             if self.flags.needs_live_snapshot.load(Ordering::Relaxed) && !self.is_stalled {
@@ -140,6 +146,19 @@ impl Apply {
             }
         }
         Ok(applied)
+    }
+
+    /// Tells readers of a new or lifted fence before they can see its events. Returns true if there is one. The
+    /// events must then be published, so that a frame ends where those readers stop.
+    #[inline]
+    fn announce_fence(&mut self) -> bool {
+        let fence = self.engine.epochs().fence.map_or(0, |fenced| fenced.sequence.0);
+        if fence == self.fence {
+            return false;
+        }
+        self.fence = fence;
+        self.cursors.set_fence(fence);
+        true
     }
 
     fn publish(&mut self) -> Result<()> {
@@ -172,17 +191,27 @@ impl Apply {
     }
 
     pub(crate) fn publish_if_full(&mut self) -> Result<()> {
-        if self.events.is_batch_full() {
+        if self.announce_fence() || self.events.is_batch_full() {
             self.events.publish(&self.cursors, |_| ())?;
         }
         Ok(())
     }
 
     pub(crate) fn publish_recovered(&mut self) -> Result<()> {
+        self.announce_fence();
+        self.cursors.set_fence(self.fence);
         self.events.publish(&self.cursors, |_| ())?;
         self.events.publish_tail(&self.cursors);
         self.commands.follow();
         self.publish_applied();
+        Ok(())
+    }
+
+    /// A log in memory loses its fence in a reboot. So a snapshot saves it before the successor learns of it.
+    fn save_new_fence(&mut self) -> Result<()> {
+        if self.is_in_memory && self.fence != 0 && self.epoch.1 != self.engine.epochs().fence {
+            self.write_snapshot()?;
+        }
         Ok(())
     }
 

@@ -13,11 +13,13 @@ use itch::{Book, Message, Session};
 use outcry::cli::{Cli, Command};
 use protocol::Side;
 use protocol::random::Random;
+use sdk::ReservedPort;
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window};
-use super::child::{Process, Server, Setting, output};
+use super::child::{Process, Server, Setting, output, read_env};
+use super::cluster::copy_key;
 use super::http::Http;
 
 const SYMBOL: &str = "LTCUSDT";
@@ -260,4 +262,37 @@ fn listen_prints_the_book_of_rest() {
             .unwrap_err()
             .contains("not a multicast group")
     );
+}
+
+#[test]
+fn the_session_continues_after_a_switchover_and_is_new_after_a_forced_promotion() {
+    for force in [false, true] {
+        let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let port = ReservedPort::take().unwrap();
+        let address = port.address.to_string();
+        let setting = demo(&folders[0]).set("standby.listen", &address);
+        let mut primary = setting.start();
+        let second = demo(&folders[1]).set("standby.of", &address);
+        copy_key(&setting, &second);
+        let mut standby = second.start();
+        trade(&primary, 1);
+        let mut receiver = Receiver::join(&primary, 0);
+        let before = receiver.listener.position().unwrap();
+        until("the standby has the book", || depth(&standby) == depth(&primary));
+        if force {
+            primary.process.kill();
+        }
+        let settings = second.settings_at(&standby.http);
+        output(|out| outcry::standby::promote(&settings, force, out)).unwrap();
+        standby.env = read_env(&second.data().join("demo.env"));
+        if force {
+            assert_ne!(session(&standby).0, before.0);
+        } else {
+            assert_eq!(session(&standby), before);
+        }
+        receiver = Receiver::join(&standby, 0);
+        trade(&standby, 2);
+        receiver.catch_up(&standby);
+        assert!(!receiver.messages.is_empty());
+    }
 }
