@@ -77,6 +77,9 @@ pub(crate) fn submit(
     if is_account_data && let Some(error) = host.stale_site_error() {
         return Err(error);
     }
+    if endpoint.method.kind() == Kind::PriceQuery && host.is_fenced() {
+        return Err(ApiError::fenced());
+    }
     let mut query =
         Query { endpoint, params, unit, now, caller, is_socket, stale, reply: reply(), used };
     let Some((cluster, caller)) = host.cluster.as_ref().zip(caller).filter(|_| is_account_data)

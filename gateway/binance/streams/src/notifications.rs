@@ -3,12 +3,14 @@
 use gateway_core::latency::{LatencyReport, LatencySelection};
 use gateway_core::state::publishers::{FeedPublisher, LatencyPublisher, MarketDataPublisher};
 use gateway_core::state::{ClientApi, Views};
+use gateway_core::wire::outbox::Close;
 use marketdata::FeedSource;
 use protocol::event::CommandBegan;
 use protocol::{Event, InstrumentId, Stamp};
 
 use super::elapsed::Elapsed;
-use super::registry::Streams;
+use super::registry::{Streams, send_shutdown};
+use super::source::Source;
 
 impl ClientApi for Streams {
     fn is_idle(&self) -> bool {
@@ -56,6 +58,15 @@ impl ClientApi for Streams {
 
     fn sweep(&mut self, _: Stamp, views: &Views) {
         self.publish_mirrors(|| views.host.fidelity());
+    }
+
+    fn end_market_streams(&mut self, now: Stamp) {
+        for connection in self.connections.values() {
+            let mut sources = connection.names.values().map(|(_, source)| source);
+            if sources.any(|source| matches!(source, Source::Of(..) | Source::Market(_))) {
+                send_shutdown(connection, now, Close::Fenced);
+            }
+        }
     }
 
     fn shut_down(&mut self, now: Stamp) {

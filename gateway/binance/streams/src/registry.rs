@@ -368,7 +368,7 @@ impl Streams {
     pub fn shut_down(&mut self, now: Stamp) {
         self.stopped = Some(now);
         for connection in self.connections.values() {
-            send_shutdown(connection, now);
+            send_shutdown(connection, now, Close::ShuttingDown);
         }
     }
 
@@ -499,7 +499,7 @@ impl Streams {
             subscribed: 0,
         };
         if let Some(now) = self.stopped {
-            send_shutdown(&connection, now);
+            send_shutdown(&connection, now, Close::ShuttingDown);
         }
         self.connections.insert(id, connection);
         id
@@ -752,7 +752,7 @@ fn is_wanted(subscribers: &mut Subscribers, publisher: &mut Publisher, now: Stam
 }
 
 /// Sends `serverShutdown` and closes the connection.
-fn send_shutdown(connection: &Connection, now: Stamp) {
+pub(super) fn send_shutdown(connection: &Connection, now: Stamp, reason: Close) {
     let payload = Json::of(connection.unit, |json| payload::server_shutdown(json, now));
     let message = match connection.is_combined && connection.encoding == Encoding::Json {
         true => combined("!serverShutdown", &payload),
@@ -761,7 +761,7 @@ fn send_shutdown(connection: &Connection, now: Stamp) {
     match &connection.sink {
         Sink::Socket(outbox) | Sink::CcxtSocket(outbox, _) => {
             outbox.push_shared(&message);
-            outbox.close(Close::ShuttingDown);
+            outbox.close(reason);
         }
         Sink::Events(queue) => queue.end(End::ShuttingDown(message)),
         // A relay ends with the log that it follows.

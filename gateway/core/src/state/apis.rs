@@ -54,6 +54,9 @@ pub trait ClientApi<S = Views>: Send {
     /// fills.
     fn end_user_streams(&mut self, _now: Stamp) {}
 
+    /// Closes its streams of this exchange's market data. Another site has taken over, so they would stay silent.
+    fn end_market_streams(&mut self, _now: Stamp) {}
+
     /// Notifies its clients that the exchange stops.
     fn shut_down(&mut self, _now: Stamp) {}
 }

@@ -57,6 +57,11 @@ impl Host {
         self.cluster.as_ref()?.state()
     }
 
+    /// Whether another site has taken over, so that the prices here no longer move.
+    pub fn is_fenced(&self) -> bool {
+        self.node.site_role() == SiteRole::Fenced
+    }
+
     /// The error for a request about an account, if another site may have changed that long ago.
     pub fn stale_site_error(&self) -> Option<ApiError> {
         match self.node.site_role() {

@@ -31,6 +31,9 @@ impl Sweep {
         if std::mem::replace(&mut self.was_cut_off, shared.is_cut_off()) && self.was_cut_off {
             apis.each().for_each(|mut api| api.end_user_streams(time));
         }
+        if shared.host.is_fenced() {
+            apis.each().for_each(|mut api| api.end_market_streams(time));
+        }
         apis.each().for_each(|mut api| api.sweep(now, state));
         true
     }

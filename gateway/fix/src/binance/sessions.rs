@@ -207,6 +207,11 @@ impl ClientApi<OrderState> for Sessions {
         with_reports.for_each(|it| it.sender.log_out(Close::CutOff.frame().1));
     }
 
+    fn end_market_streams(&mut self, _: Stamp) {
+        let sessions = self.all().filter(|session| session.role == Role::MarketData);
+        sessions.for_each(|session| session.sender.log_out(Close::Fenced.frame().1));
+    }
+
     fn shut_down(&mut self, _: Stamp) {
         for Entry { sender, .. } in self.all() {
             let text = "Your connection is about to be closed. Please reconnect.";

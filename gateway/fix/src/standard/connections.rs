@@ -162,6 +162,11 @@ impl ClientApi for Connections {
         self.all().for_each(|it| it.close(Close::CutOff));
     }
 
+    fn end_market_streams(&mut self, _: Stamp) {
+        let text = Close::Fenced.frame().1;
+        self.market_data.values().for_each(|session| session.log_out(text, Close::Fenced));
+    }
+
     fn shut_down(&mut self, _: Stamp) {
         self.all().for_each(|it| it.close(Close::ShuttingDown));
         self.market_data

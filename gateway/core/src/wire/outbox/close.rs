@@ -29,6 +29,8 @@ pub enum Close {
     Banned,
     /// Its node cannot follow the others, so its user data would be incomplete.
     CutOff,
+    /// Another site has taken over.
+    Fenced,
     /// The exchange stops.
     ShuttingDown,
     /// Its FIX session has ended.
@@ -54,6 +56,9 @@ impl Close {
             Close::OnlyInvalidRequests => (1008, "too many invalid requests in a row"),
             Close::Banned => (1008, "banned: see the previous response for the end of the ban"),
             Close::CutOff => (1013, "this node is cut off from its cluster: connect to another"),
+            Close::Fenced => {
+                (1013, "this exchange is fenced: connect to the site that has taken over")
+            }
             Close::ShuttingDown => (1001, "server shutdown"),
             Close::LoggedOut => (1000, "logged out"),
             Close::Injected(code) => (code, ""),
