@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::open::Variables;
+use config::Names;
 use config::local::Local;
 use sdk::{Rest, cluster};
 use serde_json::Value;
 
 use crate::arguments::{CLUSTER_DEMO_ENV, Settings};
-use crate::commands::load;
+use crate::commands::load_with_names;
 use crate::data_folder;
 
 /// Longer than any admin route waits before it responds.
@@ -29,7 +30,8 @@ pub(crate) struct AdminClient {
 
 impl AdminClient {
     pub(crate) fn of(settings: &Settings) -> Result<AdminClient> {
-        let config = load(settings, None)?;
+        // The file may name what only the server's flags define.
+        let config = load_with_names(settings, None, Names::AlsoOthers)?;
         let (local, is_named) = (&config.local, config.is_given("server.listen"));
         let base = base_of(&reachable(local.listen).to_string(), local);
         if let Some(token) = local.admin_token.clone() {

@@ -5,21 +5,26 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use certify::text::shell_word;
 use clap::Subcommand;
+use config::Names;
 use inspect::lost;
 use inspect::point_in_time::utc;
 use node::{LOST_NAME, Rejoined};
 use protocol::{MILLISECOND_NS, Stamp};
 use serde_json::{Value, json};
+use store::Lock;
 
 use crate::arguments::Settings;
+use crate::commands::load_with_names;
 use crate::contact::AdminClient;
 use crate::data_folder::DataFolder;
 
 /// A promoted standby writes a snapshot and starts from it, which takes longer with a large state.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(600);
+/// It releases its data folder for a moment when it starts again.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, Subcommand)]
@@ -72,6 +77,9 @@ pub fn status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
     }
     if !site["promotion"].is_null() {
         writeln!(out, "last promotion: {}", promotion_text(&site["promotion"]))?;
+        if site["promotion"]["isFormerPrimaryFenced"] == true {
+            writeln!(out, "the former primary is fenced")?;
+        }
     }
     for line in list(&site["problems"]).iter().chain(site.get("nextStep")) {
         writeln!(out, "{}", text(line))?;
@@ -82,20 +90,35 @@ pub fn status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
 /// Returns when the exchange takes orders.
 pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<()> {
     let client = AdminClient::of(settings)?;
+    let data = load_with_names(settings, None, Names::AlsoOthers)?.local.data_directory;
+    let is_here = Lock::is_held(&data);
     let promotion = client.request("POST", "standby/promote", &json!({ "force": force }))?;
     writeln!(out, "promoted {}", promotion_text(&promotion))?;
     if let Some(lag) = promotion["lagMs"].as_u64() {
         writeln!(
             out,
-            "the lag was {lag} ms. The old primary is not fenced yet: keep clients away from it. \
-             `outcry standby rejoin` there lists the lost orders"
+            "the lag was {lag} ms. `outcry standby rejoin` at the old primary lists the lost orders"
         )?;
     }
     out.flush()?;
     let deadline = Instant::now() + RESTART_TIMEOUT;
+    let mut seen_at = Instant::now();
     loop {
+        if !is_here || Lock::is_held(&data) {
+            seen_at = Instant::now();
+        }
+        ensure!(
+            seen_at.elapsed() < LOCK_TIMEOUT,
+            "its process has ended, so nobody trades: its log says why. Start it again, and it is the primary"
+        );
         match client.request("GET", "standby", &Value::Null) {
-            Ok(site) if site["role"] == "primary" => break,
+            Ok(site) if site["role"] == "primary" => {
+                let problems = list(&site["problems"]).iter().map(text);
+                for problem in problems.filter(|_| force) {
+                    writeln!(out, "{problem}")?;
+                }
+                break;
+            }
             Ok(site) if site["role"] == "fenced" => bail!("{}", text(&site["nextStep"])),
             _ if Instant::now() > deadline => bail!("it does not serve yet: its log says why"),
             _ => thread::sleep(POLL_INTERVAL),
@@ -118,8 +141,7 @@ pub(crate) fn promotion_text(promotion: &Value) -> String {
 }
 
 pub fn rejoin(data: &Path, addresses: &[String], out: &mut dyn Write) -> Result<()> {
-    let describe =
-        |folder: &_, last_common| Ok(format!("{:#}\n", lost::describe(folder, last_common)?));
+    let describe = |former: &_| Ok(format!("{:#}\n", lost::describe(former)?));
     let folder = shell_word(&data.to_string_lossy());
     match node::rejoin(data, addresses, describe)? {
         Rejoined::Unchanged => writeln!(out, "{folder} is a standby already, and is unchanged")?,
@@ -129,6 +151,10 @@ pub fn rejoin(data: &Path, addresses: &[String], out: &mut dyn Write) -> Result<
         }
     }
     let of = addresses.join(",");
+    writeln!(
+        out,
+        "if this site was a cluster, its other nodes must stay stopped until they have rejoined too"
+    )?;
     Ok(writeln!(out, "start it with: outcry serve --data {folder} --set standby.of={of}")?)
 }
 
@@ -138,10 +164,19 @@ fn write_summary(path: &Path, out: &mut dyn Write) -> Result<()> {
     let time = text(&lost["completeUntil"]);
     writeln!(out, "both sites have the commands up to {}, at {time}", lost["lastCommonCommand"])?;
     let accounts = Vec::from_iter(lost["accounts"].as_object().into_iter().flatten());
-    if accounts.is_empty() {
-        return Ok(writeln!(out, "no order, fill or transfer is lost")?);
+    let exchange_changes = list(&lost["exchange"]).len();
+    let gaps = list(&lost["gaps"]);
+    for gap in gaps {
+        writeln!(out, "more may be lost than is listed: {}", text(gap))?;
+    }
+    if accounts.is_empty() && exchange_changes == 0 {
+        let verb = if gaps.is_empty() { "lost" } else { "listed" };
+        return Ok(writeln!(out, "no order, fill, transfer or other change is {verb}")?);
     }
     writeln!(out, "only this folder has these; {} lists them:", path.display())?;
+    if exchange_changes > 0 {
+        writeln!(out, "  changes of the exchange: {exchange_changes}")?;
+    }
     for (account, lists) in accounts {
         let counts = lost::LISTS.into_iter().map(|name| (name, list(&lists[name]).len()));
         let counts =

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Result, ensure};
-use config::plan::without_collisions;
+use config::plan::{Step, without_collisions};
 use config::{Changes, Venue, plan, plan_with_demo};
 use node::seal::Sealer;
 use node::venue::VenueState;
@@ -28,7 +28,9 @@ pub(super) struct StartupPlan {
 
 impl Startup<'_> {
     /// Plans the commands that the venue is missing, including the demo's keys.
-    pub(super) fn plan(&mut self, state: &VenueState) -> Result<StartupPlan> {
+    /// `is_promotion`: the last command of the log has made this site the primary.
+    pub(super) fn plan(&mut self, state: &VenueState, is_promotion: bool) -> Result<StartupPlan> {
+        self.unapplied_difference = None;
         if self.demo.is_some() && self.admin_token.is_none() {
             self.admin_token = Some(demo::admin_token(self.data())?);
         }
@@ -38,6 +40,10 @@ impl Startup<'_> {
             return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
         }
         let sealer = Arc::new(self.sealer(state)?);
+        if is_promotion && let Some(difference) = self.difference_from(state, &sealer) {
+            self.unapplied_difference = Some(difference);
+            return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
+        }
         let mut venue = self.missing(state, &sealer, true)?;
         let keys = self.missing_keys(state, &sealer)?;
         if self.has_ed25519_key() {
@@ -104,6 +110,21 @@ impl Startup<'_> {
         }
         commands.extend(changes.into_records());
         Ok(commands)
+    }
+
+    /// The first change that applying the configuration would make, or the reason why it cannot be applied.
+    pub(super) fn difference_from(&self, state: &VenueState, sealer: &Sealer) -> Option<String> {
+        let first_change = || {
+            let config = Changes::new(state, sealer, self.data()).of(&self.config)?;
+            let is_change = |step: &Step| {
+                !matches!(step.command, Command::SetRules(_))
+                    && !self.is_left_to_leader(&step.command, state)
+            };
+            let steps = plan(&config, state, sealer)?.steps;
+            anyhow::Ok(steps.into_iter().find(is_change).map(|step| step.text))
+        };
+        let text = first_change().unwrap_or_else(|error| Some(format!("{error:#}")))?;
+        Some(text.lines().next().unwrap_or_default().to_owned())
     }
 
     /// The commands that set the price models, and the instruments whose books are generated.

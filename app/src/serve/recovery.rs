@@ -85,7 +85,11 @@ impl Startup<'_> {
         if !self.check_saved_views(&node.readers())? {
             early = None;
         }
-        let planned = match self.plan(&VenueState::of(node.apply.engine())) {
+        let engine = node.apply.engine();
+        let last_promotion = engine.epochs().promotions.last();
+        let is_promotion =
+            last_promotion.is_some_and(|promoted| promoted.sequence == engine.last_sequence());
+        let planned = match self.plan(&VenueState::of(engine), is_promotion) {
             Ok(planned) => planned,
             Err(error) => {
                 // No command was sent, so the node closes unchanged.

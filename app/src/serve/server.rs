@@ -28,6 +28,7 @@ use super::recovery::RecoveredNode;
 use super::snapshots::SnapshotSchedule;
 use super::sources::Sources;
 use super::standby::{self, Restart};
+use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
 use super::supervisor::Supervisor;
 use super::view_snapshots::{FrozenViews, ViewSnapshots};
@@ -63,6 +64,8 @@ pub(super) struct Server {
     /// `None` in a cluster, whose nodes accept no external producers.
     supervisor: Option<Supervisor>,
     pending_changes: Option<PendingChanges>,
+    /// Set on a standby.
+    configuration_watch: Option<ConfigurationWatch>,
     view_snapshots: Arc<ViewSnapshots>,
     feed_adapter: Option<RunningFeed>,
     mirrors: Option<MirrorRunner>,
@@ -95,6 +98,8 @@ impl Server {
         {
             warn!("{error:#}: the next start needs the mirrored venues");
         }
+        // Before the gateway, which takes the request for a promotion.
+        let configuration_watch = standby::watch_configuration(start, &pipeline, gateway.as_ref())?;
         let mirrors = mirrors.zip(start.sources.as_ref());
         let mirror_feed = mirrors.as_ref().and_then(|(it, sources)| it.mirror_feed(sources));
         let view_snapshots = pipeline.start_view_snapshots(start);
@@ -117,6 +122,7 @@ impl Server {
             standby_links: pipeline.standby_links,
             supervisor,
             pending_changes,
+            configuration_watch,
             is_new_demo,
         })
     }
@@ -205,6 +211,9 @@ impl Server {
             }
             if self.standby_links.site.needs_restart() {
                 bail!(Restart);
+            }
+            if let Some(watch) = &mut self.configuration_watch {
+                watch.poll(start, &self.standby_links.site)?;
             }
             if let Some(pending) = self.pending_changes.take() {
                 self.pending_changes = pending.poll(start, &self.running, signals)?;

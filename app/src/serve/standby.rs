@@ -1,14 +1,18 @@
 //! Start-up of a standby. It sends no commands, and starts again within its process when it is promoted.
 
 use std::fmt;
+use std::sync::Arc;
 
 use anyhow::{Result, bail, ensure};
+use bus::EventReader;
 use cli_support::Signals;
 use node::NodeOptions;
 
+use super::gateway_thread::JoinedGateway;
 use super::modes::MarketKind;
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
+use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
 use crate::logging::banner;
 
@@ -64,6 +68,30 @@ pub(super) fn wait_for_first_copy(
         }
         Ok(())
     })
+}
+
+/// Reports how the configuration differs from the log. On a standby, returns the watch that goes on comparing them.
+pub(super) fn watch_configuration(
+    start: &Startup<'_>,
+    pipeline: &Pipeline,
+    gateway: Option<&JoinedGateway>,
+) -> Result<Option<ConfigurationWatch>> {
+    let site = &pipeline.standby_links.site;
+    let Some(gateway) = gateway.filter(|_| start.is_standby) else {
+        site.set_configuration_problem(start.unapplied_difference.as_ref().map(|difference| {
+            format!(
+                "configuration: it is not applied, because it differs from the former primary's ({difference}). \
+                 The next start applies it, so correct it first; `outcry config plan` lists the differences"
+            )
+        }));
+        return Ok(None);
+    };
+    let readers = pipeline.readers.named("configuration");
+    let reader = EventReader::from_position(&readers, gateway.reader.position())?;
+    let mut watch =
+        ConfigurationWatch::new(reader, gateway.state.clone(), Arc::clone(&pipeline.sealer));
+    watch.poll(start, site)?;
+    Ok(Some(watch))
 }
 
 pub(super) fn announce(start: &Startup<'_>) {

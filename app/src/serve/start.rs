@@ -41,6 +41,8 @@ pub(super) struct Startup<'a> {
     pub(super) regenerates_events: bool,
     /// Known once the node has recovered.
     pub(super) is_standby: bool,
+    /// Set if this start follows a promotion, and leaves the configuration out because it differs from the log.
+    pub(super) unapplied_difference: Option<String>,
     /// Where to publish events to other machines.
     pub(super) fanout: Option<fanout::Options>,
     /// The ITCH feed of the current run, and its addresses.
@@ -137,6 +139,7 @@ impl<'a> Startup<'a> {
             log_gap,
             regenerates_events,
             is_standby: false,
+            unapplied_difference: None,
             fanout,
             itch: None,
             sources: None,

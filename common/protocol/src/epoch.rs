@@ -100,11 +100,10 @@ impl Epochs {
         self.current() != other.current() && self.contains(other.current())
     }
 
-    /// The last command before the first promotion that only one of the logs has.
-    pub fn common_until(&self, other: &Epochs) -> Option<Sequence> {
+    /// The first promotion that only one of the logs has. They share no later command.
+    pub fn first_difference(&self, other: &Epochs) -> Option<Promoted> {
         let only_here = self.promotions.iter().filter(|own| !other.contains(own.epoch));
         let only_there = other.promotions.iter().filter(|theirs| !self.contains(theirs.epoch));
-        let first = only_here.chain(only_there).map(|promoted| promoted.sequence).min()?;
-        Some(Sequence(first.0.saturating_sub(1)))
+        only_here.chain(only_there).min_by_key(|promoted| promoted.sequence).copied()
     }
 }

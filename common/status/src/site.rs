@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+const FORMER_NOT_FENCED: &str = "standby: the former primary is not fenced yet, and trades if it runs. Keep clients away \
+                                 from it, and keep its addresses in standby.of. If it is lost for good, restart this \
+                                 exchange without standby.of, and without the file `standby` in its data folder";
+
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum SiteRole {
     #[default]
@@ -67,6 +71,10 @@ pub struct Promotion {
     pub complete_until: u64,
     /// How far all ids have skipped ahead. 0 means that nothing is lost.
     pub id_gap: u64,
+    /// The standby's lag at a forced promotion. Only the response to the request has it.
+    pub lag: Option<Duration>,
+    /// `None` if this node cannot know it, because another one was promoted.
+    pub is_former_fenced: Option<bool>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -84,6 +92,8 @@ pub struct SiteState {
     pub is_split: bool,
     /// What keeps a standby from following, each with the next step.
     pub link_problems: Vec<String>,
+    /// How the configuration differs from the log's, with the next step.
+    pub configuration_problem: Option<String>,
 }
 
 impl SiteState {
@@ -111,6 +121,12 @@ impl SiteState {
 
     pub fn problems(&self) -> Vec<String> {
         let mut problems = self.link_problems.clone();
+        problems.extend(self.configuration_problem.clone());
+        if self.role == SiteRole::Primary
+            && self.promotion.is_some_and(|promotion| promotion.is_former_fenced == Some(false))
+        {
+            problems.push(FORMER_NOT_FENCED.to_owned());
+        }
         for standby in self.all_standbys().filter(|standby| standby.lag > self.lag_max) {
             problems.push(format!(
                 "standby {:016x}: {}, with a lag of {} ms; standby.lag_max_ms is {}",

@@ -57,6 +57,6 @@ pub use snapshot::snapshot_engine::ReplayMismatch;
 pub use snapshot::unarchive::unarchive;
 pub use standby::folder::prepare_folder;
 pub use standby::links::{PreparedLinks, StandbyLinks};
-pub use standby::rejoin::{LOST_NAME, Rejoined, rejoin};
+pub use standby::rejoin::{FormerPrimary, LOST_NAME, Rejoined, rejoin};
 pub use standby::role_file::leave_standby_role;
 pub use standby::site::{Site, StandbyConfig};

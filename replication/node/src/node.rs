@@ -2,11 +2,13 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use bus::{DataDir, Readers};
-use replication::Clock;
+use bus::{DataDir, NodeFile, Readers};
+use protocol::Stamp;
+use replication::{Clock, Durability};
 use store::activity::MonitoredStorage;
 use store::runtime::{ControlBlock, StatusWord, Watch};
 use store::segment::{Identity, LogKind};
@@ -29,6 +31,7 @@ use crate::recovery::set_aside::{self, is_event_log_damage};
 use crate::shared::Shared;
 use crate::snapshot::files::SnapshotFiles;
 use crate::snapshot::retention::{Retention, Urgency};
+use crate::standby::reboots;
 use crate::standby::role_file::RoleFile;
 
 /// So small that the frame caches of a simulated node wrap and fill up all the time.
@@ -71,6 +74,8 @@ impl Node {
             false => Some(Lock::acquire_soon(&options.data)?),
         };
         let storage = &options.storage;
+        let has_lost_its_log =
+            NodeFile::exists(&options.data) && DataDir::existing(&options.data).is_err();
         let files::OpenedFolder { file, runtime, is_new, log_lock } =
             files::open(storage.as_ref(), options)?;
         let identity = file.identity;
@@ -80,8 +85,10 @@ impl Node {
             Some(runtime) => (runtime.cursors()?, runtime.command_cache()?, runtime.event_cache()?),
             None => (Cursors::anonymous()?, simulated_cache()?, simulated_cache()?),
         };
+        let mut has_new_memory = false;
         if let Some(runtime) = &runtime {
             let control = ControlBlock::open(runtime.directory())?;
+            has_new_memory = control.read(StatusWord::Starts) == 0;
             control.put(StatusWord::IsOpen, 0);
             control.put(StatusWord::Starts, control.read(StatusWord::Starts).wrapping_add(1));
         }
@@ -143,7 +150,15 @@ impl Node {
         let role = shared.data.as_deref().map(RoleFile::read).transpose()?.flatten();
         let standby = role.filter(|role| !apply.engine().epochs().contains(role.id));
         if let Some(role) = standby {
-            shared.flags.site.standby_id.get_or_init(|| role.id);
+            shared.flags.site.standby_id.store(role.id, Ordering::Release);
+        }
+        let has_lost_unsynced =
+            has_new_memory && recovered.replayed > 0 && options.durability != Durability::Sync;
+        if let Some(data) = &shared.data
+            && (has_lost_its_log || has_lost_unsynced)
+            && let Err(error) = reboots::record(data, Stamp(clock.read().wall))
+        {
+            warn!("cannot record the reboot in {}: {error}", data.display());
         }
         let (cursors, executed) = (shared.cursors.clone(), shared.executed.clone());
         let mut ingest = Ingest::new(

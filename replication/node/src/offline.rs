@@ -157,7 +157,7 @@ impl Folder {
     }
 
     /// The end of the valid frames in a log's last segment.
-    fn last_tail(&self, kind: LogKind) -> Result<Tail> {
+    pub(crate) fn last_tail(&self, kind: LogKind) -> Result<Tail> {
         let Some(last) = self.segments(kind)?.last() else { return Ok(Tail::default()) };
         let (storage, from) = (Arc::clone(&self.storage), ReadFrom::Position(last.first_position));
         let mut reader = Reader::open_cached(
@@ -247,6 +247,19 @@ impl Folder {
     /// The state at the end of the command log, by way of the newest good snapshot.
     pub fn latest(&self) -> Result<Engine> {
         self.at(u64::MAX)
+    }
+
+    /// The state after this command, or the oldest state if retention has removed that. `facts` has the position from
+    /// which a replay continues, which may be before the engine's last command.
+    pub fn at_or_after(&self, sequence: u64) -> Result<ReplayStart> {
+        let beginning = self.beginning()?;
+        if beginning.facts.sequence >= sequence {
+            return Ok(beginning);
+        }
+        let engine = self.at(sequence)?;
+        let next = ReadFrom::Sequence(engine.last_sequence().0 + 1);
+        let commands_position = self.reader(LogKind::Commands, next, self.committed()?)?.position();
+        Ok(ReplayStart { engine, facts: SnapshotFacts { commands_position, ..beginning.facts } })
     }
 
     /// The state after the command `last`, or at the end of a log that has fewer.

@@ -1,188 +1,111 @@
-//! Builds `lost.json`: the orders, fills and transfers that a former primary has and the new one lacks.
+//! Builds `lost.json`: everything that a former primary has and the new one lacks.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod changes;
 
 use anyhow::Result;
-use node::EventsHash;
-use node::offline::{Commands, Folder};
-use protocol::command::OrderRequest;
-use protocol::{
-    AccountId, AssetId, Event, InstrumentId, OrderId, Price, Quantity, QuantityUnit, Stamp,
-};
+use node::offline::{Commands, Folder, ReplayStart};
+use node::{EventsHash, FormerPrimary};
+use protocol::{Event, Records};
 use serde_json::{Value, json};
 use store::ReadFrom;
-use store::segment::LogKind;
+use store::segment::{self, LogKind};
 
 use crate::point_in_time::utc;
+use changes::LostChanges;
+
+pub use changes::LISTS;
 
 const VERSION: u32 = 1;
-/// The lists of each account.
-pub const LISTS: [&str; 6] =
-    ["orders", "algoOrders", "fills", "cancels", "amendments", "transfers"];
 
-/// Replays the commands after `last_common`. The event log is not used, because a crash may have cut it short.
-pub fn describe(folder: &Folder, last_common: u64) -> Result<Value> {
-    let mut engine = folder.at(last_common)?;
-    let mut lost = Lost::default();
-    let mut events = Vec::new();
-    engine.describe(&mut events);
-    events.iter().for_each(|event| lost.learn_name(event));
-    let last_common = engine.last_sequence().0;
-    let complete_until = engine.now();
+const LOG_WAS_IN_MEMORY: &str = "the log was in memory, and is gone. Nothing can be listed: compare the clients' own \
+                                 records with the new primary";
+const POWER_FAILURE: &str = "the machine has restarted without a clean stop of the exchange. Unless log.durability was \
+                             `sync`, the newest acknowledged commands before that may be missing from the log";
+const OTHER_NODES: &str = "this is one node of a cluster, and another may have later commands. Run `outcry standby rejoin` \
+                           on their folders too";
 
-    let end = folder.committed()?;
-    let reader = folder.reader(LogKind::Commands, ReadFrom::Sequence(last_common + 1), end)?;
-    let mut commands = Commands::of(folder, reader.position())?;
+pub fn describe(former: &FormerPrimary) -> Result<Value> {
+    let mut lost = LostChanges::default();
+    let mut gaps = Vec::new();
+    let mut last_command = former.last_common;
+    if let Some(folder) = &former.folder {
+        let start = folder.at_or_after(former.last_common)?;
+        lost.learn_names(&start.engine);
+        let first_replayed = start.engine.last_sequence().0 + 1;
+        if first_replayed > former.last_common + 1 {
+            let first_listed = add_logged_events(folder, former.last_common, &start, &mut lost)?;
+            if first_listed > former.last_common + 1 {
+                gaps.push(format!(
+                    "retention has removed the commands {} to {}. If log.archive has kept them, `outcry unarchive` \
+                     brings them back into the old data, where `outcry replay` prints them",
+                    former.last_common + 1,
+                    first_listed - 1
+                ));
+            }
+        }
+        last_command = add_replayed_events(folder, start, &mut lost)?;
+        if former.has_rebooted {
+            gaps.push(POWER_FAILURE.to_owned());
+        }
+    } else {
+        gaps.push(LOG_WAS_IN_MEMORY.to_owned());
+    }
+    if former.may_be_behind {
+        gaps.push(OTHER_NODES.to_owned());
+    }
+    Ok(json!({
+        "version": VERSION,
+        "lastCommonCommand": former.last_common,
+        "completeUntil": utc(former.complete_until),
+        "lastCommand": last_command,
+        "isComplete": gaps.is_empty(),
+        "gaps": gaps,
+        "accounts": lost.accounts,
+        "exchange": lost.exchange,
+        "marketUpdates": lost.market_updates,
+    }))
+}
+
+/// Adds the commands before the oldest snapshot, which cannot be replayed. Returns the first that is listed in full.
+fn add_logged_events(
+    folder: &Folder,
+    last_common: u64,
+    start: &ReplayStart,
+    lost: &mut LostChanges,
+) -> Result<u64> {
+    let first =
+        segment::first_tail(folder.storage.as_ref(), &folder.data_dir.log, LogKind::Events)?;
+    let last = start.engine.last_sequence().0;
+    let end = folder.end(LogKind::Events)?;
+    let mut reader = folder.reader(LogKind::Events, ReadFrom::Start, end)?;
+    // The log may begin within a command.
+    let mut sequence = 0;
+    while sequence <= last
+        && let Some(frame) = reader.next(end)?
+    {
+        for view in Records::new(frame.payload) {
+            let event = Event::decode(&view?)?;
+            if let Event::CommandBegan(began) = &event {
+                sequence = began.sequence.0;
+            }
+            if (last_common + 1..=last).contains(&sequence) {
+                lost.add(&event);
+            }
+        }
+    }
+    Ok(first.last_begun().min(last) + 1)
+}
+
+/// Returns the last command. The event log is not used here, because a crash may have cut it short.
+fn add_replayed_events(folder: &Folder, start: ReplayStart, lost: &mut LostChanges) -> Result<u64> {
+    let ReplayStart { mut engine, facts } = start;
+    let mut commands = Commands::of(folder, facts.commands_position)?;
     let mut hash = EventsHash::after(0);
     while commands.next_frame(|input| {
-        if input.sequence.0 > last_common {
-            lost.time = input.stamp;
+        if input.sequence > engine.last_sequence() {
             hash.apply_and_decode(&mut engine, input).iter().for_each(|event| lost.add(event));
         }
         Ok(())
     })? {}
-    Ok(json!({
-        "version": VERSION,
-        "lastCommonCommand": last_common,
-        "completeUntil": utc(complete_until),
-        "lastCommand": engine.last_sequence().0,
-        "accounts": lost.lists,
-    }))
-}
-
-#[derive(Default)]
-struct Lost {
-    accounts: BTreeMap<AccountId, String>,
-    symbols: BTreeMap<InstrumentId, String>,
-    assets: BTreeMap<AssetId, String>,
-    /// The time of the current command.
-    time: Stamp,
-    /// The new primary does not have these at all, so their later changes are not listed.
-    orders: BTreeSet<OrderId>,
-    /// By account name, and then by the names in [`LISTS`].
-    lists: BTreeMap<String, BTreeMap<&'static str, Vec<Value>>>,
-}
-
-impl Lost {
-    fn learn_name(&mut self, event: &Event) {
-        match event {
-            Event::AccountDefined(defined) => {
-                self.accounts.insert(defined.account, defined.name.to_string());
-            }
-            Event::InstrumentDefined(defined) => {
-                self.symbols.insert(defined.instrument, defined.definition.symbol.to_string());
-            }
-            Event::AssetDefined(defined) => {
-                self.assets.insert(defined.asset, defined.name.to_string());
-            }
-            _ => {}
-        }
-    }
-
-    fn add(&mut self, event: &Event) {
-        match event {
-            Event::OrderAccepted(accepted) => self.add_order(accepted.order, &accepted.request),
-            Event::OrderAcceptedWithTerms(accepted) => {
-                self.add_order(accepted.order, &accepted.request)
-            }
-            Event::AlgoAccepted(accepted) => {
-                let request = &accepted.request;
-                let entry = json!({
-                    "algoId": accepted.algo.0,
-                    "clientAlgoId": request.client_algo_id.as_str(),
-                    "symbol": self.symbols.get(&request.instrument),
-                    "side": request.side.as_str(),
-                    "type": request.kind.as_str(),
-                    "triggerPrice": request.trigger_price.to_string(),
-                    "quantity": request.quantity.to_string(),
-                });
-                self.push(request.account, "algoOrders", entry);
-            }
-            Event::OrderFilled(fill) => {
-                let entry = json!({
-                    "tradeId": fill.trade.0,
-                    "orderId": fill.order.0,
-                    "symbol": self.symbols.get(&fill.instrument),
-                    "side": fill.side.as_str(),
-                    "price": fill.price.to_string(),
-                    "quantity": fill.quantity.to_string(),
-                });
-                self.push(fill.account, "fills", entry);
-            }
-            Event::OrderClosed(closed) if !self.orders.contains(&closed.order) => {
-                let entry = json!({
-                    "orderId": closed.order.0,
-                    "symbol": self.symbols.get(&closed.instrument),
-                    "status": closed.status.as_str(),
-                });
-                self.push(closed.account, "cancels", entry);
-            }
-            Event::OrderAmended(amended) => {
-                self.add_amendment(amended.account, amended.order, None, amended.quantity);
-            }
-            Event::OrderReplaced(replaced) => {
-                let price = Some(replaced.price);
-                self.add_amendment(replaced.account, replaced.order, price, replaced.quantity);
-            }
-            Event::TransferExecuted(transfer) => {
-                let entry = json!({
-                    "id": transfer.transfer.as_str(),
-                    "direction": transfer.direction.as_str(),
-                    "asset": self.assets.get(&transfer.asset),
-                    "amount": transfer.amount.to_string(),
-                });
-                self.push(transfer.account, "transfers", entry);
-            }
-            Event::FundsMoved(moved) => {
-                let entry = json!({
-                    "from": self.assets.get(&moved.from),
-                    "to": self.assets.get(&moved.to),
-                    "amount": moved.amount.to_string(),
-                });
-                self.push(moved.account, "transfers", entry);
-            }
-            _ => self.learn_name(event),
-        }
-    }
-
-    fn add_order(&mut self, order: OrderId, request: &OrderRequest) {
-        self.orders.insert(order);
-        let unit = match request.quantity_unit {
-            QuantityUnit::Base => "quantity",
-            QuantityUnit::Quote => "quoteOrderQty",
-        };
-        let entry = json!({
-            "orderId": order.0,
-            "clientOrderId": request.client_order_id.as_str(),
-            "symbol": self.symbols.get(&request.instrument),
-            "side": request.side.as_str(),
-            "type": request.kind.as_str(),
-            "price": request.price.to_string(),
-            unit: request.quantity.to_string(),
-        });
-        self.push(request.account, "orders", entry);
-    }
-
-    fn add_amendment(
-        &mut self,
-        account: AccountId,
-        order: OrderId,
-        price: Option<Price>,
-        quantity: Quantity,
-    ) {
-        if !self.orders.contains(&order) {
-            let price = price.map(|price| price.to_string());
-            let entry =
-                json!({ "orderId": order.0, "price": price, "quantity": quantity.to_string() });
-            self.push(account, "amendments", entry);
-        }
-    }
-
-    fn push(&mut self, account: AccountId, list: &'static str, mut entry: Value) {
-        entry["time"] = (self.time.0 / protocol::MILLISECOND_NS).into();
-        let name =
-            self.accounts.get(&account).cloned().unwrap_or_else(|| format!("#{}", account.0));
-        let empty_lists = || LISTS.into_iter().map(|list| (list, Vec::new())).collect();
-        self.lists.entry(name).or_insert_with(empty_lists).entry(list).or_default().push(entry);
-    }
+    Ok(engine.last_sequence().0)
 }

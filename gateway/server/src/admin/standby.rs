@@ -38,12 +38,7 @@ impl Admin<'_> {
         let promote = move || {
             let site = site_of(&host)?;
             let promotion = site.promote(force).map_err(|text| rejection(409, text))?;
-            Ok(object(|json| {
-                write_promotion(&promotion, json);
-                if let Some(lag) = site.lag().filter(|_| promotion.id_gap > 0) {
-                    json.number_field("lagMs", lag.as_millis() as u64);
-                }
-            }))
+            Ok(object(|json| write_promotion(&promotion, json)))
         };
         tokio::task::spawn_blocking(promote).await.map_err(|_| ApiError::shutting_down())?
     }
@@ -82,4 +77,10 @@ pub(super) fn write_promotion(promotion: &Promotion, json: &mut Json) {
     json.number_field("lastCommand", promotion.last_command);
     json.time_field("completeUntil", Stamp(promotion.complete_until));
     json.number_field("idGap", promotion.id_gap);
+    if let Some(lag) = promotion.lag {
+        json.number_field("lagMs", lag.as_millis() as u64);
+    }
+    if let Some(is_fenced) = promotion.is_former_fenced {
+        json.flag_field("isFormerPrimaryFenced", is_fenced);
+    }
 }

@@ -1,8 +1,8 @@
 //! State shared between the node's stages and the threads of the standby links: the engine's epochs, and a queue of
 //! frames and commands for the log.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
@@ -20,8 +20,8 @@ const REQUEST_INTERVAL: Duration = Duration::from_millis(300);
 
 #[derive(Debug, Default)]
 pub(crate) struct SiteFlags {
-    /// Set if the node runs as a standby. That lasts until its next start.
-    pub(crate) standby_id: OnceLock<u64>,
+    /// Not 0 if the node runs as a standby. That lasts until its next start.
+    pub(crate) standby_id: AtomicU64,
     epochs: Mutex<Epochs>,
     is_fenced: AtomicBool,
     pub(crate) is_split: AtomicBool,
@@ -55,8 +55,13 @@ pub(super) enum Request {
 
 impl SiteFlags {
     #[inline]
+    pub(super) fn standby_id(&self) -> Option<u64> {
+        Some(self.standby_id.load(Ordering::Acquire)).filter(|id| *id != 0)
+    }
+
+    #[inline]
     pub(crate) fn role(&self) -> SiteRole {
-        if self.standby_id.get().is_some() {
+        if self.standby_id().is_some() {
             SiteRole::Standby
         } else if self.is_fenced.load(Ordering::Acquire) {
             SiteRole::Fenced

@@ -5,8 +5,9 @@ use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use bus::{Fingerprint, LogMatch};
+use protocol::epoch::Epochs;
 use status::FollowState;
 use store::CursorKind;
 use tracing::{info, warn};
@@ -17,6 +18,8 @@ use super::session::Session;
 use super::site::{LinkProblem, Site};
 use crate::cluster::received_snapshot;
 use crate::cluster::status::lock;
+use crate::copy::{CopyRange, copy};
+use crate::offline::Folder;
 
 const STATUS_INTERVAL: Duration = Duration::from_millis(50);
 /// After this long without a heartbeat, the standby turns to another node.
@@ -48,14 +51,21 @@ struct Follower<'a> {
     /// The primary's hash that is to be compared next, and when the last one was.
     hash: Option<Fingerprint>,
     hash_checked_at: Instant,
+    peer_epochs: Epochs,
 }
 
 /// Serves one connection until it breaks.
 pub(super) fn follow(session: Session<'_>) -> Result<()> {
     let site = session.site;
     let step = Step::Idle { retry_at: Instant::now() };
-    let mut follower =
-        Follower { session, site, step, hash: None, hash_checked_at: Instant::now() };
+    let mut follower = Follower {
+        session,
+        site,
+        step,
+        hash: None,
+        hash_checked_at: Instant::now(),
+        peer_epochs: Epochs::default(),
+    };
     loop {
         follower.poll()?;
     }
@@ -65,7 +75,7 @@ impl Follower<'_> {
     fn poll(&mut self) -> Result<()> {
         if self.session.until_status(STATUS_INTERVAL).is_zero() {
             self.session.queue_status()?;
-            if let Some(&successor) = self.site.flags().standby_id.get()
+            if let Some(successor) = self.site.flags().standby_id()
                 && matches!(self.step, Step::Following)
                 && self.site.wants_fence.load(Ordering::Acquire)
             {
@@ -74,7 +84,7 @@ impl Follower<'_> {
         }
         match self.session.receive(self.session.until_status(STATUS_INTERVAL))? {
             None => Ok(()),
-            Some(Message::Status(_)) if self.site.flags().standby_id.get().is_none() => Ok(()),
+            Some(Message::Status(_)) if self.site.flags().standby_id().is_none() => Ok(()),
             Some(Message::Status(status)) => self.handle_status(&status),
             Some(Message::Compared(comparison)) => self.handle_comparison(comparison),
             Some(Message::Frames(frames)) => self.handle_frames(&frames),
@@ -86,6 +96,13 @@ impl Follower<'_> {
     }
 
     fn handle_status(&mut self, status: &PeerStatus) -> Result<()> {
+        // Another copy of this folder was promoted. Its `Promote` must not reach this log under the same id.
+        if self.site.flags().standby_id().is_some_and(|id| status.epochs.contains(id))
+            && !self.site.needs_restart()
+        {
+            self.site.renew_id()?;
+        }
+        self.peer_epochs.clone_from(&status.epochs);
         if let Some(problem) = self.reason_not_to_follow(status) {
             if !matches!(self.step, Step::Idle { .. }) {
                 // Frames may be on their way, so only a new connection can start over.
@@ -161,11 +178,12 @@ impl Follower<'_> {
                 self.store_divergence(false)?;
                 self.become_source(Step::Following, FollowState::Following);
             }
-            Comparison::Missing if !has_diverged => {
+            Comparison::Missing if !has_diverged && !self.is_past_a_promotion() => {
                 info!(
                     "{} no longer has the next command: a snapshot is fetched",
                     self.session.address
                 );
+                self.keep_log()?;
                 self.session.silence_max = SNAPSHOT_SILENCE_MAX;
                 self.become_source(Step::Fetching(Vec::new()), FollowState::FetchingSnapshot);
                 self.session.queue(&Message::FetchSnapshot)?;
@@ -179,6 +197,33 @@ impl Follower<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Copies the log that a snapshot will replace. The primary can no longer compare it with its own, and lacks its
+    /// newest commands if it was restored meanwhile.
+    fn keep_log(&self) -> Result<()> {
+        let data = &self.site.data;
+        let last = lock(&self.site.flags().inbox).end.sequence;
+        let kept = data.join(format!("before-snapshot-{last}"));
+        if last == 0 || kept.exists() {
+            return Ok(());
+        }
+        let copied = Folder::open(data).and_then(|folder| {
+            copy(&folder, data, CopyRange::up_to(last), &kept, self.site.exchange)
+        });
+        copied.context("the log is not replaced by a snapshot, because it cannot be kept")?;
+        warn!(
+            "{} has this standby's old log. Delete it, unless the primary was restored from a backup meanwhile",
+            kept.display()
+        );
+        Ok(())
+    }
+
+    /// Whether this log goes on where the peer's has a promotion. The later commands are then only here.
+    fn is_past_a_promotion(&self) -> bool {
+        let last = lock(&self.site.flags().inbox).end.sequence;
+        let promoted = self.site.flags().epochs().first_difference(&self.peer_epochs);
+        promoted.is_some_and(|promoted| promoted.sequence.0 <= last)
     }
 
     fn become_source(&mut self, step: Step, state: FollowState) {

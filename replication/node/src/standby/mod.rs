@@ -10,6 +10,7 @@
 //! | `follower`, `lag` | on the standby: receives them, and measures the lag |
 //! | `site` | the node's status, and the shared state of the link threads |
 //! | `promotion`, `rejoin` | the operator's commands |
+//! | `reboots` | whether a reboot may have taken the end of a log |
 
 pub(crate) mod flags;
 pub(crate) mod folder;
@@ -19,6 +20,7 @@ pub(crate) mod links;
 mod messages;
 mod peers;
 mod promotion;
+pub(crate) mod reboots;
 pub(crate) mod rejoin;
 pub(crate) mod role_file;
 mod sender;

@@ -34,6 +34,12 @@ impl Peers {
             !peer.status.epochs.contains(*id) && standby.heard_at.elapsed() < REMEMBERED_FOR
         });
         let id = peer.status.standby_id;
+        // A standby takes a new id before its promotion.
+        if let Some(before) =
+            self.connected.get(&connection).filter(|before| before.status.standby_id != id)
+        {
+            self.standbys.remove(&before.status.standby_id);
+        }
         let has_room = self.standbys.len() < STANDBYS_MAX || self.standbys.contains_key(&id);
         if has_room && !peer.status.epochs.contains(id) {
             self.standbys.insert(id, peer.clone());

@@ -15,7 +15,7 @@ use tracing::warn;
 use super::flags::Request;
 use super::messages::PeerStatus;
 use super::role_file::RoleFile;
-use super::site::{Site, promotion_of};
+use super::site::{PromotionProgress, Site};
 use crate::cluster::status::lock;
 
 /// A standby that has just started or lost its link gets this long to connect.
@@ -28,11 +28,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(1);
 impl Site {
     /// Blocks until the promotion is executed. A standby then [needs a restart](Site::needs_restart).
     pub fn promote(&self, force: bool) -> Result<Promotion> {
-        let _running = self.promotion.try_lock().ok().context("a promotion is running already")?;
+        let mut progress =
+            self.promotion.try_lock().ok().context("a promotion is running already")?;
         let epochs = self.flags().epochs();
-        match self.flags().standby_id.get() {
-            Some(id) if epochs.contains(*id) => {}
-            Some(id) => self.promote_standby(*id, force)?,
+        match self.flags().standby_id() {
+            Some(id) if epochs.contains(id) => {}
+            Some(id) => self.promote_standby(id, force, &mut progress)?,
             None if epochs.fence.is_some() => {
                 ensure!(
                     force,
@@ -43,15 +44,30 @@ impl Site {
             }
             None => {}
         }
-        let last = self.flags().epochs().promotions.last().map(promotion_of);
-        last.context("this exchange is the primary: send the request to its standby")
+        let last = self.last_promotion();
+        let last = last.context("this exchange is the primary: send the request to its standby")?;
+        Ok(Promotion { lag: progress.lag.filter(|_| last.id_gap > 0), ..last })
     }
 
-    fn promote_standby(&self, id: u64, force: bool) -> Result<()> {
-        ensure!(
-            self.node_flags.halted_at.load(Ordering::Acquire) == 0,
-            "the engine is halted: see `outcry cluster skip`"
-        );
+    fn promote_standby(
+        &self,
+        mut id: u64,
+        force: bool,
+        progress: &mut PromotionProgress,
+    ) -> Result<()> {
+        self.check_can_trade(force)?;
+        if !force {
+            wait_until(CONNECT_TIMEOUT, || self.has_fence_for(id) || self.source().is_some());
+        }
+        let is_begun = self.has_fence_for(id)
+            || self
+                .source()
+                .and_then(|source| source.epochs.fence)
+                .is_some_and(|fence| fence.successor == id);
+        if !is_begun && !progress.has_own_id {
+            id = self.renew_id()?;
+            progress.has_own_id = true;
+        }
         let fenced = self.fence_primary(id, force);
         self.wants_fence.store(false, Ordering::Release);
         let cause = match fenced {
@@ -65,15 +81,36 @@ impl Site {
             !self.has_new_snapshot.load(Ordering::Acquire),
             "this standby is about to start from a snapshot: try again"
         );
+        // Afterwards the promotion is the last command, and the lag would count from there.
+        progress.lag = progress.lag.or(self.lag());
         self.begin_epoch(id, cause)
+    }
+
+    /// Once the primary is fenced, nobody trades unless this site does.
+    fn check_can_trade(&self, force: bool) -> Result<()> {
+        ensure!(
+            self.node_flags.halted_at.load(Ordering::Acquire) == 0,
+            "the engine is halted: see `outcry cluster skip`"
+        );
+        ensure!(
+            self.is_disk_usable(),
+            "this standby could not trade, because its disk is full or fails: see /readyz, and repeat the command"
+        );
+        match lock(&self.configuration_problem).as_ref() {
+            Some(problem) if !force => {
+                bail!("{problem}. --force promotes it without applying its configuration")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn has_fence_for(&self, id: u64) -> bool {
+        self.flags().epochs().fence.is_some_and(|fence| fence.successor == id)
     }
 
     /// Returns when this standby has executed a fence that names it as the successor.
     fn fence_primary(&self, id: u64, force: bool) -> Result<()> {
-        let has_fence = || self.flags().epochs().fence.is_some_and(|fence| fence.successor == id);
-        if !force {
-            wait_until(CONNECT_TIMEOUT, || has_fence() || self.source().is_some());
-        }
+        let has_fence = || self.has_fence_for(id);
         if !has_fence() {
             self.check_source(id, force)?;
             self.wants_fence.store(true, Ordering::Release);

@@ -11,23 +11,26 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bus::{DataDir, NODE_NAME, NodeFile};
-use protocol::epoch::Epochs;
-use replication::StandbyLink;
+use engine::Engine;
+use protocol::epoch::{Epochs, Fenced};
+use protocol::{Sequence, Stamp};
+use replication::{StandbyLink, StandbyLinkError};
 use store::reader::ReadFrom;
 use store::segment::{self, LogKind};
-use store::{Disk, Lock, Storage};
+use store::{Disk, Lock, Snapshots, Storage};
 
 use super::links::credentials;
 use super::messages::{Comparison, LogPoint, Message, PeerStatus};
-use super::role_file::{self, RoleFile};
-use crate::offline::Folder;
+use super::reboots;
+use super::role_file::RoleFile;
+use crate::offline::{Folder, load};
 use crate::seal::copy_key;
 
 pub const LOST_NAME: &str = "lost.json";
 const KEPT_PREFIX: &str = "before-rejoin";
 const STAGING: &str = "before-rejoin.new";
 /// Everything in a data folder that belongs to its log. The node file is moved last.
-const PARTS: [&str; 14] = [
+const PARTS: [&str; 15] = [
     "log",
     "snapshots",
     "views",
@@ -38,6 +41,7 @@ const PARTS: [&str; 14] = [
     "run",
     "halted",
     "fetched",
+    reboots::NAME,
     "report.db",
     "report.db-wal",
     "report.db-shm",
@@ -53,36 +57,95 @@ pub enum Rejoined {
     Unchanged,
 }
 
-/// `describe_lost` gets the folder and the last command that it shares with the primary, and returns the content of
-/// `lost.json`. It is called before anything is moved.
+/// The log of a former primary, and the last command that it shares with the new one.
+pub struct FormerPrimary {
+    /// `None` if the log was in memory, and is gone.
+    pub folder: Option<Folder>,
+    pub last_common: u64,
+    pub complete_until: Stamp,
+    /// A reboot may have taken commands from the log that were acknowledged.
+    pub has_rebooted: bool,
+    /// It was a node of a cluster that may have traded on without it.
+    pub may_be_behind: bool,
+}
+
+/// `describe_lost` returns the content of `lost.json`. It is called before anything is moved.
 pub fn rejoin(
     data: &Path,
     addresses: &[String],
-    describe_lost: impl FnOnce(&Folder, u64) -> Result<String>,
+    describe_lost: impl FnOnce(&FormerPrimary) -> Result<String>,
 ) -> Result<Rejoined> {
     let staging = data.join(STAGING);
     let has_log = NodeFile::exists(data);
     ensure!(has_log || RoleFile::read(data)?.is_some(), "{} is no data folder", data.display());
     let _lock = Lock::acquire_soon(data).context("stop the exchange first")?;
-    if !staging.join(LOST_NAME).exists() {
-        if !has_log {
-            return Ok(Rejoined::Unchanged);
-        }
-        let folder = Folder::open(data)?;
-        let engine = folder.latest()?;
-        let common = last_common_command(data, &folder, engine.epochs(), addresses)?;
-        if common >= engine.last_sequence().0 && role_file::is_standby(data)? {
-            return Ok(Rejoined::Unchanged);
-        }
-        let lost = describe_lost(&folder, common)?;
-        fs::create_dir_all(&staging)?;
-        let new = staging.join("lost.new");
-        let mut file = File::create(&new)?;
-        file.write_all(lost.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(new, staging.join(LOST_NAME))?;
+    if staging.join(LOST_NAME).exists() {
+        return move_aside(data, &staging).map(Rejoined::Moved);
     }
-    move_aside(data, &staging).map(Rejoined::Moved)
+    if !has_log {
+        return Ok(Rejoined::Unchanged);
+    }
+    let file = NodeFile::read(&Disk, data)?;
+    let mut primary = Primary::first_of(data, file.identity.cluster, addresses)?;
+    let folder = open_whole_log(data, &file)?;
+    let engine = match &folder {
+        Some(folder) => folder.latest()?,
+        None => newest_state(data, &file)?,
+    };
+    let epochs = engine.epochs();
+    ensure!(
+        !epochs.replaces(&primary.status.epochs),
+        "this folder has taken over from that site: start it, and rejoin that site instead"
+    );
+    let (last_common, complete_until) = last_common_command(folder.as_ref(), epochs, &mut primary)?;
+    let is_standby = RoleFile::read(data)?.is_some_and(|role| !epochs.contains(role.id));
+    if is_standby && last_common >= engine.last_sequence().0 {
+        return Ok(Rejoined::Unchanged);
+    }
+    let has_rebooted = match &folder {
+        Some(folder) => {
+            // The end of a log does not matter if its fence has survived, because nothing is accepted after that.
+            reboots::is_recorded_since(data, complete_until)?
+                || (epochs.fence.is_none() && reboots::may_have_cut_log(data, folder)?)
+        }
+        None => true,
+    };
+    let may_be_behind = file.in_cluster && epochs.fence.is_none();
+    let former = FormerPrimary { folder, last_common, complete_until, has_rebooted, may_be_behind };
+    let lost = describe_lost(&former)?;
+    fs::create_dir_all(&staging)?;
+    let new = staging.join("lost.new");
+    let mut list = File::create(&new)?;
+    list.write_all(lost.as_bytes())?;
+    list.sync_all()?;
+    fs::rename(new, staging.join(LOST_NAME))?;
+    let kept = move_aside(data, &staging)?;
+    // The other nodes of a cluster could still elect a leader.
+    if !is_standby && !file.in_cluster {
+        primary.announce_end_of(epochs);
+    }
+    Ok(Rejoined::Moved(kept))
+}
+
+/// Opens the log with all its frames. A cluster acknowledges commands before their commit position is on disk, so the
+/// frames after that position count too. `None` if the log was in memory, and is gone.
+fn open_whole_log(data: &Path, file: &NodeFile) -> Result<Option<Folder>> {
+    let data_dir = DataDir::of(data, file);
+    if data_dir.in_memory && !data_dir.log.exists() {
+        return Ok(None);
+    }
+    let mut folder = Folder::open(data)?;
+    folder.node.in_cluster = false;
+    Ok(Some(folder))
+}
+
+fn newest_state(data: &Path, file: &NodeFile) -> Result<Engine> {
+    let folder = DataDir::of(data, file).snapshots;
+    let snapshots = Snapshots::open(Disk::shared(), &folder, file.identity)?;
+    match snapshots.newest_good(u64::MAX, |_| true)?.good {
+        Some((facts, state)) => load(&facts, &state),
+        None => Ok(Engine::new()),
+    }
 }
 
 pub(super) fn check_not_interrupted(data: &Path) -> Result<()> {
@@ -115,11 +178,14 @@ fn move_aside(data: &Path, staging: &Path) -> Result<PathBuf> {
     Ok(kept)
 }
 
-/// Moves a log in shared memory into the data folder, because the next start would replace it there.
+/// Moves a log in shared memory into the data folder, because the next start would replace it there. The log becomes
+/// that of a single node, so that `explain` and `replay` read all that `lost.json` lists.
 fn bring_log_home(data: &Path) -> Result<()> {
-    let file = NodeFile::read(&Disk, data)?;
+    let file = NodeFile { in_cluster: false, ..NodeFile::read(&Disk, data)? };
     let DataDir { log, durable, .. } = DataDir::of(data, &file);
-    let Some(home) = file.memory_home() else { return Ok(()) };
+    let Some(home) = file.memory_home().filter(|_| log.exists()) else {
+        return file.write(&Disk, data);
+    };
     for kind in [LogKind::Commands, LogKind::Events] {
         for number in segment::list(&Disk, &log, kind)? {
             fs::copy(segment::path(&log, kind, number), segment::path(&durable, kind, number))?;
@@ -137,6 +203,38 @@ struct Primary {
 }
 
 impl Primary {
+    /// Connects to the first of these nodes that is fit for a comparison.
+    fn first_of(data: &Path, exchange: u128, addresses: &[String]) -> Result<Primary> {
+        let mut errors = Vec::new();
+        for address in addresses {
+            match Primary::connect(data, exchange, address) {
+                Ok(primary) => return Ok(primary),
+                Err(error)
+                    if matches!(error.downcast_ref(), Some(StandbyLinkError::OtherExchange)) =>
+                {
+                    bail!(
+                        "{address} is another exchange, so it shares no command with this folder. Correct the \
+                     address, or start a standby of it in a new folder that has only its secret.key"
+                    )
+                }
+                Err(error) => errors.push(format!("{address}: {error:#}")),
+            }
+        }
+        Err(anyhow!("no primary responds: {}", errors.join("; ")))
+    }
+
+    /// Tells the primary that the site with these epochs trades no more. If that is lost, the primary only goes on
+    /// warning of it.
+    fn announce_end_of(&mut self, epochs: &Epochs) {
+        let fence = Fenced { sequence: Sequence(1), successor: self.status.epochs.current() };
+        let epochs = Epochs { fence: Some(fence), ..epochs.clone() };
+        let status = Message::Status(Box::new(PeerStatus { epochs, ..PeerStatus::default() }));
+        if self.link.queue(&status.encode()).is_ok() {
+            // The response shows that the status was handled.
+            let _ = self.compare(LogPoint::default());
+        }
+    }
+
     fn connect(data: &Path, exchange: u128, address: &str) -> Result<Primary> {
         let link = StandbyLink::dial(address, &credentials(data, exchange)?)?;
         let mut primary = Primary { link, status: PeerStatus::default() };
@@ -165,35 +263,27 @@ impl Primary {
     }
 }
 
+/// Returns the command and its time.
 fn last_common_command(
-    data: &Path,
-    folder: &Folder,
+    folder: Option<&Folder>,
     epochs: &Epochs,
-    addresses: &[String],
-) -> Result<u64> {
-    let end = folder.committed()?;
-    let mut errors = Vec::new();
-    for address in addresses {
-        match Primary::connect(data, folder.node.identity.cluster, address) {
-            Ok(mut primary) => {
-                ensure!(
-                    !epochs.replaces(&primary.status.epochs),
-                    "this folder has taken over from {address}: start it, and rejoin that site instead"
-                );
-                let searched = search(folder, end, &mut primary)?;
-                return searched.or(epochs.common_until(&primary.status.epochs).map(|last| last.0)).context(
-                    "the two logs have no command in common any more, so the lost orders cannot be named: \
-                     move this folder away, and start a standby with only its secret.key",
-                );
-            }
-            Err(error) => errors.push(format!("{address}: {error:#}")),
-        }
+    primary: &mut Primary,
+) -> Result<(u64, Stamp)> {
+    if let Some(folder) = folder
+        && let Some(point) = search(folder, primary)?
+    {
+        return Ok((point.sequence, Stamp(point.stamp)));
     }
-    Err(anyhow!("no primary responds: {}", errors.join("; ")))
+    let promoted = epochs.first_difference(&primary.status.epochs).context(
+        "the two logs have no command in common any more, so the lost orders cannot be named: \
+         move this folder away, and start a standby with only its secret.key",
+    )?;
+    Ok((promoted.sequence.0 - 1, promoted.complete_until))
 }
 
 /// A binary search for the last frame that both logs have. `None` if retention has removed it from one of them.
-fn search(folder: &Folder, end: u64, primary: &mut Primary) -> Result<Option<u64>> {
+fn search(folder: &Folder, primary: &mut Primary) -> Result<Option<LogPoint>> {
+    let end = folder.committed()?;
     // The end of the frame with this index, or that of the log.
     let point_after = |index: u64| {
         let reader =
@@ -210,7 +300,7 @@ fn search(folder: &Folder, end: u64, primary: &mut Primary) -> Result<Option<u64
         let point = point_after(middle)?;
         match primary.compare(point)? {
             Comparison::Same => {
-                common = Some(point.sequence);
+                common = Some(point);
                 low = middle + 1;
             }
             Comparison::Missing => low = middle + 1,

@@ -4,6 +4,7 @@
 //! version 1
 //! epoch 3f9c0a51d27be844
 //! diverged                  only after the primary has shown another log
+//! former primary fenced     only after a forced promotion, once that is known
 //! ```
 
 use std::fs::{self, File};
@@ -19,6 +20,7 @@ use crate::seal::random_bytes;
 pub(super) const NAME: &str = "standby";
 const VERSION: &str = "version 1";
 const DIVERGED: &str = "diverged";
+const FORMER_FENCED: &str = "former primary fenced";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RoleFile {
@@ -26,11 +28,13 @@ pub(crate) struct RoleFile {
     pub(crate) id: u64,
     /// The folder may have commands that no other has, so no snapshot may replace its log.
     pub(super) has_diverged: bool,
+    pub(super) has_fenced_former: bool,
 }
 
 impl RoleFile {
     pub(super) fn new() -> Result<RoleFile> {
-        Ok(RoleFile { id: u64::from_le_bytes(random_bytes()?).max(1), has_diverged: false })
+        let id = u64::from_le_bytes(random_bytes()?).max(1);
+        Ok(RoleFile { id, has_diverged: false, has_fenced_former: false })
     }
 
     pub(crate) fn read(data: &Path) -> Result<Option<RoleFile>> {
@@ -54,13 +58,17 @@ impl RoleFile {
             return None;
         }
         let id = u64::from_str_radix(lines.next()?.strip_prefix("epoch ")?, 16).ok()?;
-        Some(RoleFile { id, has_diverged: lines.next() == Some(DIVERGED) })
+        let has = |flag: &str| lines.clone().any(|line| line == flag);
+        Some(RoleFile { id, has_diverged: has(DIVERGED), has_fenced_former: has(FORMER_FENCED) })
     }
 
     pub(super) fn write(&self, data: &Path) -> Result<()> {
         let mut text = format!("{VERSION}\nepoch {:016x}\n", self.id);
         if self.has_diverged {
             text += &format!("{DIVERGED}\n");
+        }
+        if self.has_fenced_former {
+            text += &format!("{FORMER_FENCED}\n");
         }
         let path = data.join(NAME);
         let new = path.with_extension("new");
@@ -76,7 +84,7 @@ impl RoleFile {
 }
 
 /// Whether the folder is a standby that was not promoted.
-pub(super) fn is_standby(data: &Path) -> Result<bool> {
+fn is_standby(data: &Path) -> Result<bool> {
     let Some(role) = RoleFile::read(data)? else { return Ok(false) };
     if !bus::NodeFile::exists(data) {
         return Ok(true);
@@ -104,7 +112,7 @@ mod tests {
 
     #[test]
     fn only_a_whole_file_of_this_version_is_read() {
-        let expected = RoleFile { id: 0xff, has_diverged: true };
+        let expected = RoleFile { id: 0xff, has_diverged: true, has_fenced_former: false };
         assert_eq!(RoleFile::parse("version 1\r\nepoch ff\r\ndiverged\r\n"), Some(expected));
         for text in ["", "version 1\n", "version 2\nepoch ff\n", "version 1\nepoch x\n"] {
             assert_eq!(RoleFile::parse(text), None, "{text}");

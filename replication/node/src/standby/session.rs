@@ -97,6 +97,7 @@ impl<'a> Session<'a> {
         let peer = Peer { address: self.address.clone(), status: status.clone(), heard_at: now };
         lock(&self.site.peers).update(self.number, peer);
         self.update_split();
+        self.site.note_former_primary(&status.epochs);
         if status.epochs.replaces(&self.site.flags().epochs()) {
             self.fence_for(status.epochs.current());
         }

@@ -7,17 +7,19 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use anyhow::Result;
 use bus::{Readers, Waker};
-use protocol::epoch::Promoted;
+use protocol::epoch::Epochs;
 use status::{FollowState, Promotion, SiteRole, SiteState, StandbyState};
 use store::runtime::CursorPosition;
 use store::{CacheReader, CursorKind};
-use tracing::warn;
+use tracing::{info, warn};
 
 use super::flags::SiteFlags;
 use super::lag::Lag;
 use super::messages::PeerStatus;
 use super::peers::Peers;
+use super::role_file::RoleFile;
 use crate::cluster::snapshot_transfer::SnapshotSource;
 use crate::cluster::status::{ClusterStatus, lock};
 use crate::flags::Flags;
@@ -49,8 +51,15 @@ pub struct Site {
     pub(super) connections: AtomicU64,
     pub(super) peers: Mutex<Peers>,
     pub(super) progress: Mutex<Progress>,
-    /// Held during a promotion.
-    pub(super) promotion: Mutex<()>,
+    /// Locked during a promotion.
+    pub(super) promotion: Mutex<PromotionProgress>,
+    /// How this node's configuration differs from the log's, with the next step.
+    pub(super) configuration_problem: Mutex<Option<String>>,
+    /// The id in `DIR/standby`; 0 if the folder never was a standby.
+    id_at_start: u64,
+    /// The epoch whose former primary is known to be fenced; 0 if there is none.
+    fenced_for: AtomicU64,
+    is_disk_usable: Box<dyn Fn() -> bool + Send + Sync>,
     pub(super) wants_fence: AtomicBool,
     pub(super) has_other_events: AtomicBool,
     pub(super) has_new_snapshot: AtomicBool,
@@ -77,13 +86,31 @@ pub(super) struct Progress {
     pub(super) problems: BTreeMap<String, LinkProblem>,
 }
 
+/// What a repeated promotion continues from.
+#[derive(Debug, Default)]
+pub(super) struct PromotionProgress {
+    /// This process has chosen the standby's id, so no copy of the folder has it.
+    pub(super) has_own_id: bool,
+    /// The lag when the standby stopped following.
+    pub(super) lag: Option<Duration>,
+}
+
 impl Site {
     pub(super) fn new(node: &RunningNode, config: &StandbyConfig) -> Site {
         let shared = &node.shared;
         let handle = node.handle();
+        let disk = node.handle();
+        let data = shared.data.as_deref().map(PathBuf::from).unwrap_or_default();
+        let role = RoleFile::read(&data).ok().flatten();
         Site {
             config: config.clone(),
-            data: shared.data.as_deref().map(PathBuf::from).unwrap_or_default(),
+            data,
+            configuration_problem: Mutex::default(),
+            id_at_start: role.map_or(0, |role| role.id),
+            fenced_for: AtomicU64::new(
+                role.filter(|role| role.has_fenced_former).map_or(0, |role| role.id),
+            ),
+            is_disk_usable: Box::new(move || !disk.is_stalled() && !disk.is_low_on_space()),
             exchange: shared.identity.cluster,
             node_flags: Arc::clone(&shared.flags),
             readers: Readers { slots: None, ..shared.readers() },
@@ -135,9 +162,9 @@ impl Site {
 
     /// Whether the node must start again: to continue from a fetched snapshot, or to serve as the primary.
     pub fn needs_restart(&self) -> bool {
-        let is_promoted = |id: &u64| self.flags().epochs().contains(*id);
+        let is_promoted = |id: u64| self.flags().epochs().contains(id);
         self.has_new_snapshot.load(Ordering::Acquire)
-            || self.flags().standby_id.get().is_some_and(is_promoted)
+            || self.flags().standby_id().is_some_and(is_promoted)
     }
 
     /// Whether this standby has once had everything that the primary had.
@@ -151,7 +178,7 @@ impl Site {
 
     /// `None` unless this is a standby. Before it has caught up, the lag is the age of its last command.
     pub fn lag(&self) -> Option<Duration> {
-        self.flags().standby_id.get()?;
+        self.flags().standby_id()?;
         let stamp = Duration::from_nanos(self.flags().stamp.load(Ordering::Acquire));
         let age = || (UNIX_EPOCH + stamp).elapsed().unwrap_or_default();
         Some(self.measured_lag().unwrap_or_else(age))
@@ -159,6 +186,68 @@ impl Site {
 
     pub fn lag_max(&self) -> Duration {
         self.config.lag_max
+    }
+
+    pub(super) fn is_disk_usable(&self) -> bool {
+        (self.is_disk_usable)()
+    }
+
+    /// Sets how this node's configuration differs from the log's. A standby with a difference needs `--force`.
+    pub fn set_configuration_problem(&self, problem: Option<String>) {
+        let mut current = lock(&self.configuration_problem);
+        if let Some(text) = problem.as_ref().filter(|_| *current != problem) {
+            warn!("{text}");
+        }
+        *current = problem;
+    }
+
+    /// Gives this standby a new id. A copy of its folder has the old one, and would take a promotion with that id for
+    /// its own.
+    pub(super) fn renew_id(&self) -> Result<u64> {
+        let _inbox = lock(&self.flags().inbox);
+        let has_diverged = RoleFile::read(&self.data)?.is_some_and(|role| role.has_diverged);
+        let role = RoleFile { has_diverged, ..RoleFile::new()? };
+        role.write(&self.data)?;
+        self.flags().standby_id.store(role.id, Ordering::Release);
+        Ok(role.id)
+    }
+
+    /// Notes if a peer with these epochs is the fenced former primary of this one.
+    pub(super) fn note_former_primary(&self, theirs: &Epochs) {
+        let own = self.flags().epochs();
+        let epoch = own.current();
+        let former = own.promotions.iter().rev().nth(1).map_or(0, |promoted| promoted.epoch);
+        let is_former = epoch != 0 && theirs.current() == former && theirs.fence.is_some();
+        if !is_former || self.fenced_for.swap(epoch, Ordering::AcqRel) == epoch {
+            return;
+        }
+        info!("the former primary is fenced");
+        if let Ok(Some(role)) = RoleFile::read(&self.data)
+            && role.id == epoch
+            && let Err(error) = (RoleFile { has_fenced_former: true, ..role }).write(&self.data)
+        {
+            warn!("{error:#}");
+        }
+    }
+
+    /// The newest promotion in the log.
+    pub(super) fn last_promotion(&self) -> Option<Promotion> {
+        let promoted = *self.flags().epochs().promotions.last()?;
+        // Only the site that was promoted can know it.
+        let is_own = self.flags().standby_id().unwrap_or(self.id_at_start) == promoted.epoch;
+        let is_fenced = self.fenced_for.load(Ordering::Acquire) == promoted.epoch;
+        Some(Promotion {
+            epoch: promoted.epoch,
+            last_command: promoted.sequence.0 - 1,
+            complete_until: promoted.complete_until.0,
+            id_gap: promoted.id_gap,
+            lag: None,
+            is_former_fenced: if promoted.id_gap == 0 {
+                Some(true)
+            } else {
+                is_own.then_some(is_fenced)
+            },
+        })
     }
 
     /// Logs the problem if it is new.
@@ -177,7 +266,7 @@ impl Site {
     }
 
     pub(super) fn own_state(&self) -> Option<StandbyState> {
-        let id = *self.flags().standby_id.get()?;
+        let id = self.flags().standby_id()?;
         let lag = self.lag()?;
         let applied = self.cursor(CursorKind::Applied).sequence;
         let progress = lock(&self.progress);
@@ -201,12 +290,13 @@ impl Site {
         SiteState {
             role,
             sequence,
-            promotion: epochs.promotions.last().map(promotion_of),
+            promotion: self.last_promotion(),
             lag_max: self.config.lag_max,
             own: self.own_state(),
             standbys,
             is_split: self.flags().is_split.load(Ordering::Relaxed),
             link_problems: self.link_problems(),
+            configuration_problem: lock(&self.configuration_problem).clone(),
         }
     }
 
@@ -241,14 +331,5 @@ impl Site {
             epochs: flags.epochs(),
             ..PeerStatus::default()
         }
-    }
-}
-
-pub(super) fn promotion_of(promoted: &Promoted) -> Promotion {
-    Promotion {
-        epoch: promoted.epoch,
-        last_command: promoted.sequence.0 - 1,
-        complete_until: promoted.complete_until.0,
-        id_gap: promoted.id_gap,
     }
 }

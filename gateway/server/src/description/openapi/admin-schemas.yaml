@@ -134,6 +134,7 @@
         lastCommand: { type: integer }
         completeUntil: { type: integer, description: The time of that command. Orders from then on may be lost }
         idGap: { type: integer, description: How far all ids have skipped ahead; 0 if nothing is lost }
+        isFormerPrimaryFenced: { type: boolean, description: Missing on a node that cannot know it }
         lagMs: { type: integer, description: Only in the response to a forced promotion }
     Committed:
       type: object

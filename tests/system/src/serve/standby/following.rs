@@ -145,6 +145,38 @@ fn a_standby_that_was_away_beyond_retention_fetches_a_snapshot() {
         standby.process.output().matches("it serves only reads").count() >= 2
     });
     wait_for_orders(&standby, &key, &[first, second]);
+
+    let entries = fs::read_dir(away.data()).unwrap().map(|entry| entry.unwrap().path());
+    let kept =
+        Vec::from_iter(entries.filter(|path| path.to_string_lossy().contains("before-snapshot-")));
+    assert_eq!(kept.len(), 1);
+    assert!(inspect::verify::verify(&kept[0], &mut Vec::new()).unwrap());
+}
+
+#[test]
+fn a_standby_that_is_ahead_of_a_forced_one_keeps_its_orders_after_retention() {
+    let sites = Sites::new(3);
+    let small = |setting: Setting| {
+        let setting = setting.set("log.segment_bytes", "65536").set("limits.snapshots_kept", "2");
+        setting.set("limits.retention_bytes_max", "65536").set("standby.lag_max_ms", "3600000")
+    };
+    let primary = small(sites.setting(1)).start();
+    let key = primary.key("demo-a", &UNLIMITED);
+    let behind = small(sites.new_standby(2, &[1]));
+    behind.start().stop();
+    let ahead = small(sites.new_standby(3, &[1, 2]));
+    let order = bid(&primary, &key);
+    let standby = ahead.start();
+    wait_for_orders(&standby, &key, &[order]);
+    standby.stop();
+    drop(primary);
+    let promoted = behind.start();
+    sites.promote(2, &promoted, true).unwrap();
+    trade_until_the_first_segment_is_removed(&[&promoted], &[&behind]);
+
+    let standby = ahead.start();
+    wait_for_state(&standby, "diverged");
+    wait_for_orders(&standby, &key, &[order]);
 }
 
 #[test]

@@ -1,7 +1,8 @@
-//! Tests of a standby at another site. `following` has the faults of the link and of the primary's log, and
-//! `promotion` those of a takeover.
+//! Tests of a standby at another site. `following` has the faults of the link and of the primary's log,
+//! `promotion` those of a takeover, and `preconditions` the cases in which a site must not trade.
 
 mod following;
+mod preconditions;
 mod promotion;
 
 use std::collections::BTreeSet;
@@ -41,9 +42,14 @@ impl Sites {
 
     /// A single exchange that listens for standbys.
     fn setting(&self, node: usize) -> Setting {
+        self.setting_with(node, "")
+    }
+
+    /// The same, with more lines in its file.
+    fn setting_with(&self, node: usize, more: &str) -> Setting {
         let folder = self.folder.path().join(node.to_string());
         fs::create_dir_all(&folder).unwrap();
-        self.listening(node, Setting::quiet(&folder, ""))
+        self.listening(node, Setting::quiet(&folder, more))
     }
 
     fn addresses(&self, node: usize, others: &[usize]) -> Vec<String> {
@@ -78,6 +84,16 @@ impl Sites {
 
 fn site_status(server: &Server) -> Value {
     server.admin("GET", "standby", &Value::Null).ok()
+}
+
+fn role(server: &Server) -> Value {
+    site_status(server)["role"].take()
+}
+
+#[track_caller]
+fn assert_rejects_orders(server: &Server, key: &Credentials) {
+    let reply = Trader::new(server, key).limit(SYMBOL, "BUY", "1", "90");
+    assert_eq!(reply.rejection(), (503, -1008), "{}", reply.text);
 }
 
 #[track_caller]

@@ -3,16 +3,7 @@
 use super::*;
 use crate::serve::cluster::is_ready;
 use crate::serve::fix_client::{Client, value};
-
-fn role(server: &Server) -> Value {
-    site_status(server)["role"].take()
-}
-
-#[track_caller]
-fn assert_rejects_orders(server: &Server, key: &Credentials) {
-    let reply = Trader::new(server, key).limit(SYMBOL, "BUY", "1", "90");
-    assert_eq!(reply.rejection(), (503, -1008), "{}", reply.text);
-}
+use crate::serve::socket::Socket;
 
 /// Trades at a price above the bids. Returns the ids of both orders, and that of the trade.
 fn trade(server: &Server, seller: &Credentials, buyer: &Credentials) -> ([u64; 2], u64) {
@@ -44,8 +35,14 @@ fn a_switchover_keeps_the_orders_the_ids_and_the_numbers_of_a_fix_session() {
     first.expect("35=A");
     first.send("D", &format!("11=a|{resting}"));
     let order: u64 = value(&first.expect("150=0"), 37).parse().unwrap();
+    let mut stream = Socket::open(&primary.ws, "/ws/btcusdt@trade");
+    let mut market_data = Client::standard(&primary, "FIX_MD", "PRICES");
+    market_data.send_logon(&key, "141=Y");
+    market_data.expect("35=A");
     let settings = setting.settings_at(&standby.http);
     let text = output(|out| outcry::standby::promote(&settings, false, out)).unwrap();
+    assert_eq!(stream.next()["e"], "serverShutdown");
+    assert!(market_data.expect("35=5").contains("fenced"));
     assert!(text.contains("without loss"), "{text}");
     assert_eq!(role(&primary), "fenced");
     assert_rejects_orders(&primary, &key);
@@ -116,6 +113,7 @@ fn a_forced_promotion_reuses_no_id_and_the_old_primary_is_fenced_and_lists_what_
     let text = sites.promote(2, &standby, true).unwrap();
     assert!(text.contains("may be lost") && text.contains("not fenced yet"), "{text}");
     let promoted = standby;
+    wait_for(&promoted, "/readyz", "the former primary is not fenced yet");
     let lost_later = bid(&primary, &buyer);
     let (new_orders, new_trade) = trade(&promoted, &seller, &buyer);
     assert!(new_orders[0] > lost_later && new_trade > lost_trade, "{new_orders:?} {new_trade}");
@@ -123,6 +121,9 @@ fn a_forced_promotion_reuses_no_id_and_the_old_primary_is_fenced_and_lists_what_
     sites.links.heal();
     wait_for(&primary, "/readyz", "fenced");
     assert_rejects_orders(&primary, &buyer);
+    until("the news of the fence", || {
+        site_status(&promoted)["promotion"]["isFormerPrimaryFenced"] == true
+    });
     let later = bid(&promoted, &buyer);
     assert!(sites.rejoin(1, 2).unwrap_err().contains("stop the exchange"));
     primary.stop();
@@ -179,6 +180,36 @@ fn the_history_goes_on_across_the_gap_in_the_ids() {
             if ids.as_deref() == Some(&trades[1..5]) { Ok(()) } else { Err(reply.text) }
         });
     }
+}
+
+#[test]
+fn the_successor_continues_the_database_of_a_fenced_primary() {
+    let sites = Sites::new(2);
+    let url = format!("sqlite:{}", sites.folder.path().join("shared.db").display());
+    let with_history = |setting: Setting| {
+        setting.set("report.enabled", "true").set("report.url", &url).set("history.fills", "1")
+    };
+    let primary = with_history(sites.setting(1)).start();
+    let buyer = primary.key("demo-a", &UNLIMITED);
+    let seller = primary.key("demo-b", &UNLIMITED);
+    let setting = sites.new_standby(2, &[1]);
+    let standby = setting.start();
+    let mut trades = vec![trade(&primary, &seller, &buyer).1];
+    until("the promotion", || sites.promote(2, &standby, false));
+    let sequence = || site_status(&primary)["sequence"].as_u64();
+    let fenced_at = sequence();
+    until("a tick after the fence", || sequence() > fenced_at);
+    primary.stop();
+    standby.stop();
+
+    let promoted = with_history(setting).start();
+    trades.extend((0..3).map(|_| trade(&promoted, &seller, &buyer).1));
+    until("all fills", || {
+        let query = [("symbol", SYMBOL), ("fromId", "0")];
+        let reply = Trader::new(&promoted, &buyer).call("GET", "/api/v3/myTrades", &query);
+        let is_complete = reply.json().as_array().is_some_and(|fills| fills.len() == trades.len());
+        if is_complete { Ok(()) } else { Err(reply.text) }
+    });
 }
 
 #[test]
