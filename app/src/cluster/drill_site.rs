@@ -16,6 +16,7 @@ use gateway_fix::Role;
 use generator::PricePath;
 use load::LoadSymbol;
 use load::fix_client::FixAddress;
+use node::{NodeFile, runtime_folder};
 use protocol::{Price, Quantity, Stamp};
 use sdk::Credentials;
 use sdk::cluster::copy_secret;
@@ -153,6 +154,20 @@ fn wipe(data: &Path, shared: &Path, number: usize) -> Result<()> {
     Ok(())
 }
 
+fn copy_folder(from: &Path, to: &Path) -> Result<()> {
+    fs::create_dir(to)?;
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let target = to.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            copy_folder(&entry.path(), &target)?;
+        } else if entry.file_type()?.is_file() {
+            fs::copy(entry.path(), target)?;
+        }
+    }
+    Ok(())
+}
+
 impl DrillCluster for LocalSite {
     fn client(&self) -> &ClusterClient {
         &self.contacts
@@ -219,6 +234,10 @@ impl DrillCluster for LocalSite {
             NodeAction::SetLinks(sends, gets) => self.links.set(number, sends, gets),
             NodeAction::HealLinks => self.links.heal(),
             NodeAction::Wipe => wipe(&node.data, &self.shared, number)?,
+            NodeAction::Reboot => {
+                let file = NodeFile::read(&store::Disk, &node.data)?;
+                runtime_folder(&node.data, &file).map_or(Ok(()), fs::remove_dir_all)?;
+            }
             NodeAction::SetEncryption(encryption) => node.encryption = Some(encryption),
             NodeAction::Rejoin { of } => {
                 let ports = self.standby_ports.as_ref().context("the drill has no standby")?;
@@ -275,6 +294,15 @@ impl ManagedCluster for LocalSite {
     fn folder(&self, number: usize) -> Result<PathBuf> {
         let node = self.nodes.all.iter().find(|node| node.number == number);
         Ok(node.context("no such node")?.data.clone())
+    }
+
+    fn rejoin_copy(&self, number: usize, of: usize) -> Result<PathBuf> {
+        let data = self.folder(number)?;
+        let copy = data.with_extension("rebooted");
+        copy_folder(&data, &copy)?;
+        let ports = self.standby_ports.as_ref().context("the drill has no standby")?;
+        crate::standby::rejoin(&copy, &[ports.direct_address(of)], &mut std::io::sink())?;
+        Ok(copy)
     }
 
     fn start_bots(&mut self, seed: u64) -> Result<()> {

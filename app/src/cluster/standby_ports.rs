@@ -16,9 +16,14 @@ impl StandbyPorts {
         Ok(StandbyPorts { ports, links })
     }
 
+    /// The address that no fault of the links affects.
+    pub(super) fn direct_address(&self, node: usize) -> String {
+        self.ports[node - 1].address.to_string()
+    }
+
     /// The arguments of `serve` for a node, counted from 1, that is a standby of these others.
     pub(super) fn arguments(&self, node: usize, of: &[usize]) -> Vec<String> {
-        let mut settings = vec![format!("standby.listen={}", self.ports[node - 1].address)];
+        let mut settings = vec![format!("standby.listen={}", self.direct_address(node))];
         if !of.is_empty() {
             settings.push(format!("standby.of={}", self.addresses(node, of).join(",")));
             // A standby is a single node, also if its folder was in a cluster.

@@ -31,6 +31,8 @@ pub enum NodeAction {
     HealLinks,
     /// Deletes all data of a stopped node except `secret.key`.
     Wipe,
+    /// Deletes the shared memory of a stopped node, as a reboot of its machine does.
+    Reboot,
     /// Sets its wall clock this many seconds ahead of the right time.
     SetClock(i64),
     /// Sets `cluster.encryption` for its next start.
@@ -114,6 +116,9 @@ pub trait ManagedCluster: DrillCluster {
 
     /// The data folder of the node with this number.
     fn folder(&self, node: usize) -> Result<PathBuf>;
+
+    /// Runs `standby rejoin` on a copy of a stopped node's folder, and returns the copy.
+    fn rejoin_copy(&self, node: usize, of: usize) -> Result<PathBuf>;
 
     /// Starts bots that trade until the nodes stop.
     fn start_bots(&mut self, seed: u64) -> Result<()>;

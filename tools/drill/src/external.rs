@@ -8,7 +8,7 @@
 //! [[node]]
 //! http = "http://10.0.0.1:8080"
 //! fix = "10.0.0.1:9000"      # optional
-//! logs = "rsync -a --exclude secret.key --exclude tls host1:/var/lib/outcry/ ."
+//! logs = "…"                 # copies a backup of its data folder into the working directory
 //! kill = "ssh host1 systemctl kill -s KILL outcry"
 //! start = "ssh host1 systemctl start outcry"
 //!
@@ -35,7 +35,7 @@ use sdk::{Credentials, Rest};
 use toml::{Table, Value};
 
 use crate::cluster::{DrillCluster, Feed, FixPorts, InterruptCheck, NodeAction};
-use crate::cluster_client::ClusterClient;
+use crate::cluster_client::{ClusterClient, NodeStatus};
 use crate::fault::Fault;
 use crate::links::Links;
 use crate::setup::Venue;
@@ -44,6 +44,11 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 /// The poll interval and the timeout for a node that is starting.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const TIMEOUT: Duration = Duration::from_secs(120);
+/// A fault must show within this time, which allows for a long election timeout.
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(10);
+const EFFECT_INTERVAL: Duration = Duration::from_millis(10);
+/// A copy has the commands whose events are in the files, and a node writes those a moment later.
+const COPY_DELAY: Duration = Duration::from_secs(1);
 /// The keys of a node besides its address: `logs`, and a command for each action on it.
 const COMMANDS: [&str; 9] =
     ["logs", "kill", "start", "stop", "freeze", "thaw", "cut", "mend", "wipe"];
@@ -139,6 +144,46 @@ impl ExternalCluster {
             }
         }
         Ok(())
+    }
+
+    /// Whether the node shows the fault. `before` is its status before the command.
+    fn wait_for_effect(
+        &self,
+        node: usize,
+        action: NodeAction,
+        before: Option<&NodeStatus>,
+        interrupt_check: InterruptCheck<'_>,
+    ) -> Result<bool> {
+        if action == NodeAction::Wipe {
+            // A folder without a log cannot be copied, or its copy lacks this file.
+            let copy = tempfile::tempdir_in(&self.folder)?;
+            return Ok(
+                self.run(node, "logs", copy.path()).is_err() || !copy.path().join("node").exists()
+            );
+        }
+        let has_effect = || match action {
+            // A service manager may have started it again already, and its count of sockets then begins anew.
+            NodeAction::Kill | NodeAction::Stop => self
+                .client
+                .status(node)
+                .is_none_or(|now| before.is_some_and(|before| now.sockets.1 < before.sockets.1)),
+            NodeAction::Pause => self.client.status(node).is_none(),
+            NodeAction::SetLinks(..) => {
+                let others = (1..=self.client.count()).filter(|other| *other != node);
+                let mut statuses = others.filter_map(|other| self.client.status(other));
+                statuses.any(|status| status.leader != Some(node))
+            }
+            _ => true,
+        };
+        let deadline = Instant::now() + EFFECT_TIMEOUT;
+        while !has_effect() {
+            interrupt_check()?;
+            if Instant::now() > deadline {
+                return Ok(false);
+            }
+            thread::sleep(EFFECT_INTERVAL);
+        }
+        Ok(true)
     }
 
     /// Runs one of a node's commands in the shell, in a folder of this drill.
@@ -266,11 +311,19 @@ impl DrillCluster for ExternalCluster {
             NodeAction::SetEncryption(_) => {
                 bail!("encryption can be switched only on the drill's own nodes")
             }
+            NodeAction::Reboot => bail!("only the drill's own nodes can be rebooted"),
             NodeAction::Rejoin { .. } => {
                 bail!("only the drill's own nodes can rejoin as a standby")
             }
         };
+        let before = self.client.status(node);
         self.run(node, name, &self.folder)?;
+        let has_effect = self.wait_for_effect(node, action, before.as_ref(), interrupt_check)?;
+        ensure!(
+            has_effect,
+            "`{name}` of node {node} has succeeded, but it had no effect, so the drill would prove nothing: \
+             correct that command"
+        );
         let (base, deadline) = (&self.client.http[node - 1], Instant::now() + TIMEOUT);
         let is_ready = || Rest::new(base).with_timeout(TIMEOUT).get("/readyz");
         while action == NodeAction::Start && !is_ready().is_ok_and(|it| it.status == 200) {
@@ -287,6 +340,7 @@ impl DrillCluster for ExternalCluster {
             self.venue.cancel_orders(&format!("drill-{trader}"))?;
             self.venue.remove_key(key)?;
         }
+        thread::sleep(COPY_DELAY);
         let mut folders = Vec::new();
         for number in 1..=self.client.count() {
             let folder = self.folder.join(format!("node-{number}"));

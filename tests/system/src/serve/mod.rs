@@ -58,6 +58,7 @@ mod operations;
 mod order_stream;
 mod ordering;
 mod orders;
+mod own_cluster;
 mod performance;
 mod price_moves;
 mod processes;

@@ -59,7 +59,7 @@ fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
     let said = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
     let report: Value = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
-    for check in ["lost.json", "reported loss", "ids", "switchover", "logs"] {
+    for check in ["lost.json", "reboot", "reported loss", "ids", "switchover", "logs"] {
         assert_eq!(result_of(&report, check), Some("passed"), "{report}");
     }
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1, "more than the report is left");

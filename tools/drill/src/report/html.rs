@@ -141,18 +141,21 @@ fn timelines(report: &Report) -> String {
         ROLES.map(key).concat()
     );
     for row in &report.rows {
-        let timeline = &row.slowest;
-        let (title, failover) = (escaped(row.fault.title()), milliseconds(row.first_us[2]));
-        let lanes: String =
-            (0..timeline.responses.len()).map(|node| lane(timeline, node)).collect();
-        text += &format!(
-            "<figure><figcaption><h3>{title}</h3><span>failover {failover} ms</span>\
-             <span>one bar is {} ms</span></figcaption>\n{lanes}{}</figure>\n",
-            timeline.bar_us / 1_000,
-            axis(timeline),
-        );
+        let note = format!("failover {} ms", milliseconds(row.first_us[2]));
+        text += &figure(row.fault.title(), &note, &row.slowest);
     }
     text
+}
+
+pub(crate) fn figure(title: &str, note: &str, timeline: &Timeline) -> String {
+    let lanes: String = (0..timeline.responses.len()).map(|node| lane(timeline, node)).collect();
+    format!(
+        "<figure><figcaption><h3>{}</h3><span>{note}</span>\
+         <span>one bar is {} ms</span></figcaption>\n{lanes}{}</figure>\n",
+        escaped(title),
+        timeline.bar_us / 1_000,
+        axis(timeline),
+    )
 }
 
 const fn role_name(role: Role) -> &'static str {

@@ -11,7 +11,7 @@ mod tests;
 use anyhow::Result;
 use certify::report_file::{ReportFile, ReportFormat};
 
-pub(crate) use summary::{Report, milliseconds, percentile};
+pub(crate) use summary::{Report, Timeline, milliseconds, percentile};
 pub(crate) use table::table;
 
 /// Writes the report to a file, in the file's format.

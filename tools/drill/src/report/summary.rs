@@ -1,5 +1,7 @@
 //! The results of a drill, summarized for each kind of fault and compared with the targets.
 
+use std::ops::Range;
+
 use clap::ValueEnum;
 
 use crate::check::{Finding, Violation};
@@ -245,9 +247,20 @@ impl Timeline {
     fn of(run: &Run, requests: &Requests, roles: &[Changes]) -> Timeline {
         let end =
             (run.signal_us + AFTER_US).max(run.healed_us + CALM_US).min(run.ended_us + CALM_US);
-        let scale = (end - run.signal_us + BEFORE_US).div_ceil(BARS_MAX * BAR_US);
+        let victim = if run.fault == Fault::Encryption { 0 } else { run.victim };
+        Timeline { victim, ..Timeline::around(run.signal_us..run.healed_us, end, requests, roles) }
+    }
+
+    /// From shortly before a fault up to `end`. All times are in microseconds.
+    pub(crate) fn around(
+        fault: Range<u64>,
+        end: u64,
+        requests: &Requests,
+        roles: &[Changes],
+    ) -> Timeline {
+        let scale = (end - fault.start + BEFORE_US).div_ceil(BARS_MAX * BAR_US);
         let bar_us = scale * BAR_US;
-        let begin = run.signal_us.saturating_sub(BEFORE_US.next_multiple_of(bar_us));
+        let begin = fault.start.saturating_sub(BEFORE_US.next_multiple_of(bar_us));
         let bar = |at_us: u64| (at_us.clamp(begin, end - 1) - begin) / bar_us;
         let mut responses = vec![vec![0; bar(end) as usize + 1]; roles.len()];
         for (_, request) in requests.iter().filter(|(_, it)| (begin..end).contains(&it.ended_us)) {
@@ -266,12 +279,12 @@ impl Timeline {
             before.into_iter().chain(during).map(|(at, role)| (bar(*at) as usize, *role)).collect()
         };
         Timeline {
-            victim: if run.fault == Fault::Encryption { 0 } else { run.victim },
+            victim: 0,
             bar_us,
             responses,
             roles: roles.iter().map(shown).collect(),
-            signal_bar: bar(run.signal_us) as usize,
-            healed_bar: bar(run.healed_us) as usize,
+            signal_bar: bar(fault.start) as usize,
+            healed_bar: bar(fault.end) as usize,
         }
     }
 }

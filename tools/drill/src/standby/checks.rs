@@ -15,6 +15,8 @@ const SHOWN_MAX: usize = 10;
 /// One promotion.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Takeover {
+    /// The time of the fault or the request, since the drill began.
+    pub(super) began_us: u64,
     /// From the fault or the request to the first order that the new primary accepted.
     pub(super) recovery_us: u64,
     /// These two are in milliseconds since 1970.
@@ -67,6 +69,8 @@ pub(super) struct Evidence {
     /// What the rejoin after each takeover has listed.
     pub(super) lost: LostFile,
     pub(super) lost_in_switchover: LostFile,
+    /// What a rejoin has listed of each node's folder, as its crash and reboot had left it.
+    pub(super) lost_after_reboot: Vec<LostFile>,
 }
 
 /// The acknowledged orders that the final log lacks.
@@ -77,6 +81,8 @@ pub(super) struct Loss {
     /// Acknowledged by the returning site before it was fenced.
     pub(super) before_fence: usize,
     pub(super) in_switchover: usize,
+    /// Listed as lost, although no trader got a response that accepted them.
+    pub(super) unacknowledged: usize,
     /// From the last command that the standby had to the last order of the lost site.
     pub(super) span_ms: u64,
 }
@@ -109,6 +115,7 @@ impl Evidence {
         Loss {
             before_promotion: before.len(),
             before_fence: after.len(),
+            unacknowledged: self.lost.orders.len() - before.len() - after.len(),
             in_switchover: self.lost_in_switchover.orders.len(),
             span_ms: last_ms.saturating_sub(disaster.complete_until_ms),
         }
@@ -117,6 +124,7 @@ impl Evidence {
     pub(super) fn checks(&self, disaster: &Takeover) -> Vec<Check> {
         vec![
             self.check_lost_file(),
+            self.check_reboot(disaster),
             self.check_reported_loss(disaster),
             self.check_ids(),
             self.check_switchover(),
@@ -138,6 +146,20 @@ impl Evidence {
         let passed =
             format!("it lists exactly the {} orders that only the old primary has", listed.len());
         verdict("lost.json", unlisted.chain(kept), passed)
+    }
+
+    fn check_reboot(&self, disaster: &Takeover) -> Check {
+        let listed = self.lost_after_reboot.iter().flat_map(|lost| &lost.orders);
+        let listed = BTreeSet::from_iter(listed.map(|order| order.id));
+        let missing = self.with(Violation::Lost);
+        let unlisted = self.lost.orders.iter().filter(|order| {
+            order.time_ms <= disaster.requested_ms
+                && self.key_of(order).is_some_and(|key| missing.contains(&key))
+                && !listed.contains(&order.id)
+        });
+        let unlisted = unlisted.map(|order| format!("order {} is lost and not listed", order.id));
+        let passed = "the lists of the rebooted nodes have every acknowledged order that was lost";
+        verdict("reboot", unlisted, passed.to_owned())
     }
 
     fn check_reported_loss(&self, disaster: &Takeover) -> Check {
@@ -216,6 +238,7 @@ mod tests {
     use crate::audited::{AuditEntry, AuditEvent};
 
     const DISASTER: Takeover = Takeover {
+        began_us: 0,
         recovery_us: 1,
         requested_ms: 900,
         complete_until_ms: 100,
@@ -245,7 +268,17 @@ mod tests {
         let lost =
             LostFile { orders: vec![lost_order(2, 150), lost_order(3, 250)], trades: [7].into() };
         let lost_in_switchover = LostFile::default();
-        Evidence { name: "d".to_owned(), requests, old_log, final_log, lost, lost_in_switchover }
+        let lost_after_reboot =
+            vec![LostFile { orders: lost.orders.clone(), ..LostFile::default() }];
+        Evidence {
+            name: "d".to_owned(),
+            requests,
+            old_log,
+            final_log,
+            lost,
+            lost_after_reboot,
+            lost_in_switchover,
+        }
     }
 
     #[track_caller]
@@ -268,7 +301,8 @@ mod tests {
         );
         assert_fails(|evidence| evidence.lost.orders[0].time_ms = 99, &["reported loss"]);
         assert_fails(|evidence| evidence.lost.orders[1].time_ms = 800, &["reported loss"]);
-        assert_fails(|evidence| evidence.lost.orders[1].id = 1_002, &["ids"]);
+        assert_fails(|evidence| evidence.lost.orders[1].id = 1_002, &["reboot", "ids"]);
+        assert_fails(|evidence| drop(evidence.lost_after_reboot[0].orders.pop()), &["reboot"]);
         assert_fails(|evidence| evidence.final_log.trades = [7].into(), &["ids"]);
         assert_fails(
             |evidence| evidence.lost_in_switchover.orders.push(lost_order(4, 1)),

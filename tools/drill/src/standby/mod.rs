@@ -90,6 +90,9 @@ fn run(
     let lags_ms = drill.trade_undisturbed(drill.standby)?;
     progress("the primary's site is lost, and the standby is promoted with --force");
     let disaster = drill.lose_primary()?;
+    // A start would repair the folders, so they are read as the crash has left them.
+    let read_copy = |node| read_lost(&drill.sites.rejoin_copy(node, drill.standby)?);
+    let lost_after_reboot = (1..drill.standby).map(read_copy).collect::<Result<_>>()?;
     progress("the old primary returns, is fenced, and rejoins as the standby");
     drill.return_old_primary()?;
     let old_log = Ledger::read(&drill.sites.folder(RETURNING)?, &name)?;
@@ -105,7 +108,15 @@ fn run(
     let Drill { traders, mut sites, .. } = drill;
     let requests = traders.finish()?;
     let final_log = Ledger::read(&sites.folders()?[RETURNING - 1], &name)?;
-    let evidence = Evidence { name, requests, old_log, final_log, lost, lost_in_switchover };
+    let evidence = Evidence {
+        name,
+        requests,
+        old_log,
+        final_log,
+        lost,
+        lost_after_reboot,
+        lost_in_switchover,
+    };
     Ok(Report::of(args, lags_ms, [disaster, switchover], &evidence))
 }
 
@@ -186,6 +197,7 @@ impl Drill<'_> {
         self.set_links(Rule::Held)?;
         let began_us = self.now_us();
         (1..self.standby).try_for_each(|node| self.act(node, NodeAction::Kill))?;
+        (1..self.standby).try_for_each(|node| self.act(node, NodeAction::Reboot))?;
         self.promote(self.standby, true, began_us)
     }
 
@@ -200,6 +212,7 @@ impl Drill<'_> {
             Ok(on_node.map(|request| request.ended_us).min())
         })?;
         Ok(Takeover {
+            began_us,
             recovery_us: first_us - began_us,
             requested_ms,
             complete_until_ms: response["completeUntil"].as_u64().context("no completeUntil")?,

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::checks::{Evidence, Loss, Takeover};
 use crate::options::DrillStandby;
-use crate::report::{html, json, junit, milliseconds, percentile};
+use crate::report::{Timeline, html, json, junit, milliseconds, percentile};
 use crate::verdict::Check;
 
 pub(super) struct Report {
@@ -19,9 +19,13 @@ pub(super) struct Report {
     disaster: Takeover,
     switchover: Takeover,
     loss: Loss,
+    /// Of the forced promotion, and of the switchover.
+    timelines: [Timeline; 2],
     checks: Vec<Check>,
 }
 
+/// A timeline goes on for this long after the first order on the new primary.
+const SHOWN_AFTER_US: u64 = 500_000;
 const HEADINGS: [&str; 4] =
     ["Takeover", "Recovery time", "Acknowledged orders lost", "Trading lost"];
 const NOTES: &str = "\
@@ -37,6 +41,16 @@ impl Report {
         evidence: &Evidence,
     ) -> Report {
         lags_ms.sort_unstable();
+        let no_roles = vec![Vec::new(); usize::from(args.nodes) + 1];
+        let timeline = |takeover: Takeover| {
+            let fault = takeover.began_us..takeover.began_us + takeover.recovery_us;
+            Timeline::around(
+                fault.clone(),
+                fault.end + SHOWN_AFTER_US,
+                &evidence.requests,
+                &no_roles,
+            )
+        };
         Report {
             nodes: args.nodes,
             delay_ms: args.delay,
@@ -44,6 +58,7 @@ impl Report {
             lag_ms: [50, 99].map(|percent| percentile(&lags_ms, percent)),
             disaster,
             switchover,
+            timelines: [disaster, switchover].map(timeline),
             loss: evidence.loss(&disaster),
             checks: evidence.checks(&disaster),
         }
@@ -65,9 +80,11 @@ impl Report {
     }
 
     fn return_text(&self) -> String {
+        let Loss { before_promotion, before_fence, unacknowledged, .. } = self.loss;
         format!(
-            "When the old primary returned, it acknowledged {} more orders before it was fenced.",
-            self.loss.before_fence
+            "When the old primary returned, it acknowledged {before_fence} more orders before it was fenced. With \
+             {unacknowledged} that got no response, lost.json lists {}.",
+            before_promotion + before_fence + unacknowledged
         )
     }
 
@@ -124,6 +141,13 @@ impl Report {
             self.return_text(),
             html::check_list(&self.checks)
         );
+        body += &format!(
+            "<h2>Accepted orders</h2>\n<p>Node {} is the second site. The shaded time is the recovery.</p>\n",
+            nodes + 1
+        );
+        for ([name, recovery, ..], timeline) in self.rows().iter().zip(&self.timelines) {
+            body += &html::figure(name, &format!("recovery {recovery}"), timeline);
+        }
         html_page("Standby drill", html::STYLE, &body)
     }
 
@@ -139,6 +163,7 @@ impl Report {
                 "lost": self.loss.before_promotion,
                 "lostMs": self.loss.span_ms,
                 "reportedLagMs": self.disaster.reported_lag_ms,
+                "lostWithoutResponse": self.loss.unacknowledged,
                 "lostBeforeFence": self.loss.before_fence,
             },
             "switchover": { "recoveryUs": self.switchover.recovery_us, "lost": self.loss.in_switchover },

@@ -1,0 +1,38 @@
+//! `outcry drill failover --cluster` on nodes that the drill has not started.
+
+use std::fs;
+
+use super::child::{PROGRAM, TOKEN, command};
+use super::cluster::three;
+
+const MANUAL: &str = include_str!("../../../../docs/operate/drills.md");
+
+#[test]
+fn the_manuals_copy_passes_and_a_command_without_effect_fails() {
+    let folder = tempfile::tempdir().unwrap();
+    let (settings, servers) = three(folder.path(), |setting| setting);
+    let logs = MANUAL.split_once("logs = \"\"\"").unwrap().1.split_once("\"\"\"").unwrap().0;
+    let logs =
+        logs.replace("ssh host1", "sh -c").replace("outcry backup", &format!("{PROGRAM} backup"));
+    let mut text = format!("token = \"{TOKEN}\"\nsymbol = \"LTCUSDT\"\n");
+    for (setting, server) in settings.iter().zip(&servers) {
+        let logs = logs.replace("/var/lib/outcry", setting.data().to_str().unwrap());
+        text += &format!(
+            "[[node]]\nhttp = \"{}\"\nlogs = \"\"\"{logs}\"\"\"\nkill = \"true\"\nstart = \"true\"\n",
+            server.http
+        );
+    }
+    let file = folder.path().join("cluster.toml");
+    fs::write(&file, text).unwrap();
+    let drill = |fault: &str| {
+        let mut drill =
+            command(&["drill", "failover", "--runs", "1", "--load", "100", "--fault", fault]);
+        let ended =
+            drill.arg("--cluster").arg(&file).env("TMPDIR", folder.path()).output().unwrap();
+        (ended.status.success(), String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap())
+    };
+    let (is_passed, text) = drill("transfer");
+    assert!(is_passed, "{text}");
+    let (is_passed, text) = drill("kill");
+    assert!(!is_passed && text.contains("it had no effect"), "{text}");
+}
