@@ -7,7 +7,7 @@ use crate::checks;
 use crate::client::NODES;
 use crate::cluster::Cluster;
 use crate::log::{Log, number_after};
-use crate::nats::stored_trades;
+use crate::nats::{self, stored_trades};
 use crate::probes;
 use crate::verdicts::Check;
 
@@ -99,7 +99,8 @@ fn compare_report(cluster: &Cluster, node: usize, log: &Log) {
 /// Trades may be missing only where a node has reported that retention removed them unpublished.
 fn compare_fan_out(cluster: &Cluster, log: &Log) -> Result<()> {
     let (Some(nats), Some(&last)) = (&cluster.nats, log.trades.last()) else { return Ok(()) };
-    let trades = stored_trades(nats.address(), last).context("cannot read the fan-out")?;
+    let trades =
+        stored_trades(nats.address(), last, nats::TIMEOUT).context("cannot read the fan-out")?;
     let admits_gap = |line: &&str| line.contains("fan-out") && line.contains("retention_bytes_max");
     let admitted = |node: usize| cluster.node(node).output().lines().filter(admits_gap).count();
     let mut gaps_allowed: usize = NODES.into_iter().map(admitted).sum();

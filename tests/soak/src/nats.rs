@@ -4,23 +4,24 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
-use base64::prelude::{BASE64_STANDARD, Engine as _};
+use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-const TIMEOUT: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The ids of the stored trades in their order, up to `last` or until no more come.
-pub(crate) fn stored_trades(server: SocketAddr, last: u64) -> Result<Vec<u64>> {
+/// The ids of the stored trades in their order, up to `last` or until none has come within the timeout.
+pub(crate) fn stored_trades(server: SocketAddr, last: u64, timeout: Duration) -> Result<Vec<u64>> {
     let mut socket = TcpStream::connect(server)?;
-    socket.set_read_timeout(Some(TIMEOUT))?;
+    socket.set_read_timeout(Some(timeout))?;
+    // The consumer of an earlier call lives on for some seconds.
+    let inbox = format!("soak{}", socket.local_addr()?.port());
     let subject = "outcry.streams.btcusdt.trade";
     let config =
-        json!({ "deliver_subject": "soak", "filter_subject": subject, "ack_policy": "none" });
+        json!({ "deliver_subject": inbox, "filter_subject": subject, "ack_policy": "none" });
     let consumer = json!({ "stream_name": "OUTCRY", "config": config }).to_string();
     write!(
         socket,
-        "CONNECT {{\"verbose\":false}}\r\nSUB soak 1\r\n\
+        "CONNECT {{\"verbose\":false}}\r\nSUB {inbox} 1\r\n\
          PUB $JS.API.CONSUMER.CREATE.OUTCRY reply {}\r\n{consumer}\r\n",
         consumer.len()
     )?;
@@ -37,27 +38,14 @@ pub(crate) fn stored_trades(server: SocketAddr, last: u64) -> Result<Vec<u64>> {
     Ok(trades)
 }
 
-/// The id of the newest stored trade.
-pub(crate) fn last_trade(server: SocketAddr) -> Result<Option<u64>> {
-    let body = json!({ "last_by_subj": "outcry.streams.btcusdt.trade" }).to_string();
-    let response = request(server, "STREAM.MSG.GET.OUTCRY", &body)?;
-    let Some(data) = response["message"]["data"].as_str() else { return Ok(None) };
-    Ok(serde_json::from_slice::<Value>(&BASE64_STANDARD.decode(data)?)?["t"].as_u64())
-}
-
 pub(crate) fn delete_stream(server: SocketAddr) -> Result<()> {
-    request(server, "STREAM.DELETE.OUTCRY", "").map(drop)
-}
-
-fn request(server: SocketAddr, subject: &str, body: &str) -> Result<Value> {
     let mut socket = TcpStream::connect(server)?;
     socket.set_read_timeout(Some(TIMEOUT))?;
-    let length = body.len();
     write!(
         socket,
-        "CONNECT {{\"verbose\":false}}\r\nSUB reply 1\r\nPUB $JS.API.{subject} reply {length}\r\n{body}\r\n"
+        "CONNECT {{\"verbose\":false}}\r\nSUB reply 1\r\nPUB $JS.API.STREAM.DELETE.OUTCRY reply 0\r\n\r\n"
     )?;
-    let lines = BufReader::new(socket).lines().map_while(Result::ok);
-    let response = lines.skip_while(|line| !line.starts_with("MSG")).nth(1);
-    Ok(serde_json::from_str(&response.context("NATS does not respond")?)?)
+    let mut lines = BufReader::new(socket).lines().map_while(Result::ok);
+    ensure!(lines.any(|line| line.starts_with("MSG")), "NATS does not respond");
+    Ok(())
 }

@@ -1,6 +1,7 @@
 //! After a takeover: compares the new primary, its readers and the list of losses with the clients' record.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
@@ -10,11 +11,13 @@ use super::machines::Machines;
 use super::takeover::Takeover;
 use super::trading::{Acknowledged, BUYER, Trading, items};
 use crate::client::{FUTURES_SYMBOL, NOT_FOUND};
-use crate::nats::{delete_stream, last_trade};
+use crate::nats::{delete_stream, stored_trades};
 use crate::verdicts::Check;
 
+const NATS_TIMEOUT: Duration = Duration::from_millis(500);
+
 pub(super) fn compare(
-    machines: &mut Machines,
+    machines: &Machines,
     trading: &mut Trading,
     primary: usize,
     takeover: Takeover,
@@ -71,7 +74,7 @@ pub(super) fn compare(
         );
     }
     compare_database(machines, primary, &kept)?;
-    compare_fan_out(machines, primary, takeover)
+    compare_fan_out(machines, primary, takeover, lost)
 }
 
 /// A bot asks for candles as soon as the new primary is ready.
@@ -120,11 +123,17 @@ fn compare_database(machines: &Machines, node: usize, kept: &BTreeSet<u64>) -> R
     Ok(())
 }
 
-fn compare_fan_out(machines: &mut Machines, node: usize, takeover: Takeover) -> Result<()> {
+fn compare_fan_out(
+    machines: &Machines,
+    node: usize,
+    takeover: Takeover,
+    lost: &Value,
+) -> Result<()> {
     let Some(nats) = machines.nats.as_ref().map(Nats::address) else { return Ok(()) };
     let fills = machines.client.fills(node, BUYER, None).context("no fills")?;
     let newest = fills.last().context("no fills")?.trade;
-    let has_newest = || last_trade(nats).is_ok_and(|last| last == Some(newest));
+    let stored = || stored_trades(nats, newest, NATS_TIMEOUT).unwrap_or_default();
+    let has_newest = || stored().last() == Some(&newest);
     let has_stopped = || takeover != Takeover::Switchover && names(machines, node, "fan-out");
     let holds = machines.within(|| (has_newest() || has_stopped()).then_some(()))?;
     machines.client.expect(Check::SitesFanOut, holds.is_some(), || {
@@ -134,13 +143,19 @@ fn compare_fan_out(machines: &mut Machines, node: usize, takeover: Takeover) -> 
         )
     });
     if !has_newest() {
-        // NATS 2.9 can crash if a stream is deleted while a client reads it.
-        machines.while_paused(node, || delete_stream(nats))?;
+        delete_stream(nats)?;
         let has_resumed = machines.within(|| has_newest().then_some(()))?.is_some();
         machines.client.expect(Check::SitesFanOut, has_resumed, || {
             "nothing is published after the stream was deleted".to_owned()
         });
     }
+    let stored = stored();
+    let lost_fills = items(&lost["accounts"][BUYER]["fills"]).iter();
+    let exported =
+        lost_fills.filter_map(|fill| fill["tradeId"].as_u64()).find(|id| stored.contains(id));
+    machines.client.expect(Check::SitesFanOut, exported.is_none(), || {
+        format!("{takeover:?}: the stream goes on, and has the lost trade {exported:?}")
+    });
     Ok(())
 }
 

@@ -27,8 +27,6 @@ use crate::verdicts::Check;
 pub(super) const FIRST_SITE: [usize; 3] = [1, 2, 3];
 pub(super) const SECOND_SITE: usize = 4;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// Others have handled the last requests of a paused node after this time.
-const IN_FLIGHT_DELAY: Duration = Duration::from_millis(300);
 const SEGMENT_HEADER_BYTES: u64 = 4_096;
 const MIRROR: [&str; 2] = ["--mirror", "generated-a:SOLUSDT"];
 
@@ -160,14 +158,6 @@ impl Machines {
             thread::sleep(POLL_INTERVAL);
         }
         self.kill(number);
-    }
-
-    pub(super) fn while_paused<T>(&mut self, number: usize, act: impl FnOnce() -> T) -> T {
-        self.nodes[number - 1].signal(Signal::STOP);
-        thread::sleep(IN_FLIGHT_DELAY);
-        let outcome = act();
-        self.nodes[number - 1].signal(Signal::CONT);
-        outcome
     }
 
     pub(super) fn reboot(&self, number: usize) -> Result<()> {
