@@ -126,6 +126,7 @@ fn the_totals_of_a_futures_account_equal_the_figures_of_its_only_wallet() {
     limit(&mut server.trader("demo-b"), "SELL", "100").ok();
     limit(&mut trader, "BUY", "100").ok();
     limit(&mut trader, "BUY", "99").ok();
+    server.admin("PUT", "instruments/LTCUSDT.P/prices", &json!({ "mark": "101" })).ok();
     for route in ["/fapi/v2/account", "/fapi/v3/account"] {
         let account = trader.get(route, &[]);
         let wallet = rows(&account["assets"]).iter().find(|row| row["asset"] == "USDT").unwrap();
@@ -143,6 +144,9 @@ fn the_totals_of_a_futures_account_equal_the_figures_of_its_only_wallet() {
         ] {
             assert_eq!(units(&account[total]), units(&wallet[name]), "{route}: {total}");
         }
+        let profit = units(&wallet["unrealizedProfit"]);
+        assert!(profit > 0, "{account}");
+        assert_eq!(units(&wallet["marginBalance"]), units(&wallet["walletBalance"]) + profit);
         let position = units(&account["totalPositionInitialMargin"]);
         let orders = units(&account["totalOpenOrderInitialMargin"]);
         assert!(position > 0 && orders > 0, "{account}");
