@@ -3,7 +3,10 @@
 use std::fs;
 use std::sync::OnceLock;
 
-use history_files::{FileEntry, HistoryWriter, Row, RowList, SavedFiles, SavedLists, save_lists};
+use history_files::{
+    DamagedHistory, FileEntry, HistoryWriter, Row, RowList, SavedFiles, SavedLists, read_checked,
+    save_lists,
+};
 use store::SnapshotFacts;
 
 use crate::choices::Choices;
@@ -90,7 +93,8 @@ fn damaged(bytes: &[u8], data: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// A list that loads must have as many rows as it says, and accept the next one.
+/// A list that loads must have as many rows as it says, or report that a block does not match its checksum. It must
+/// accept the next row.
 fn load_list(bytes: &[u8]) {
     let mut list = RowList::<NumberedRow>::new(ROWS_KEPT);
     let result = SavedLists::parse(bytes)
@@ -100,8 +104,14 @@ fn load_list(bytes: &[u8]) {
         return;
     }
     assert!(list.len() <= ROWS_KEPT);
-    assert_eq!(list.iter().count(), list.len());
+    let count = read_checked(|| list.iter().count());
+    assert!(
+        count == Ok(list.len()) || count == Err(DamagedHistory),
+        "{count:?} of {} rows",
+        list.len()
+    );
     if bytes == fixture().saved_list {
+        assert_eq!(count, Ok(ROWS_KEPT));
         assert!(list.iter().map(|row| row.number).eq(ROWS - ROWS_KEPT as u64..ROWS));
     }
     list.push(&NumberedRow { number: ROWS, inverted: !ROWS });
