@@ -17,7 +17,7 @@ use crate::verdicts::Check;
 const NATS_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) fn compare(
-    machines: &Machines,
+    machines: &mut Machines,
     trading: &mut Trading,
     primary: usize,
     takeover: Takeover,
@@ -124,7 +124,7 @@ fn compare_database(machines: &Machines, node: usize, kept: &BTreeSet<u64>) -> R
 }
 
 fn compare_fan_out(
-    machines: &Machines,
+    machines: &mut Machines,
     node: usize,
     takeover: Takeover,
     lost: &Value,
@@ -143,7 +143,8 @@ fn compare_fan_out(
         )
     });
     if !has_newest() {
-        delete_stream(nats)?;
+        // NATS 2.9 removes the files later, and with them those of a new stream of that name.
+        machines.while_paused(node, || delete_stream(nats))?;
         let has_resumed = machines.within(|| has_newest().then_some(()))?.is_some();
         machines.client.expect(Check::SitesFanOut, has_resumed, || {
             "nothing is published after the stream was deleted".to_owned()

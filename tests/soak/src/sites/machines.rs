@@ -27,6 +27,7 @@ use crate::verdicts::Check;
 pub(super) const FIRST_SITE: [usize; 3] = [1, 2, 3];
 pub(super) const SECOND_SITE: usize = 4;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const PAUSE: Duration = Duration::from_secs(1);
 const SEGMENT_HEADER_BYTES: u64 = 4_096;
 const MIRROR: [&str; 2] = ["--mirror", "generated-a:SOLUSDT"];
 
@@ -158,6 +159,14 @@ impl Machines {
             thread::sleep(POLL_INTERVAL);
         }
         self.kill(number);
+    }
+
+    pub(super) fn while_paused<T>(&mut self, number: usize, act: impl FnOnce() -> T) -> T {
+        self.nodes[number - 1].signal(Signal::STOP);
+        let outcome = act();
+        thread::sleep(PAUSE);
+        self.nodes[number - 1].signal(Signal::CONT);
+        outcome
     }
 
     pub(super) fn reboot(&self, number: usize) -> Result<()> {

@@ -101,7 +101,14 @@ impl Run {
             self.machines.check_fenced(&self.primary)?;
         }
         let lost = self.machines.rejoin(&self.primary, old, new)?;
-        comparison::compare(&self.machines, &mut self.trading, new, takeover, &promotion, &lost)?;
+        comparison::compare(
+            &mut self.machines,
+            &mut self.trading,
+            new,
+            takeover,
+            &promotion,
+            &lost,
+        )?;
         self.primary = vec![new];
         self.standby = old;
         self.machines.restart_with_current_secret(new)?;
