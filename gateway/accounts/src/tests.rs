@@ -223,8 +223,9 @@ fn renamed(id: u64, before: &str, name: &str) -> Event {
 #[test]
 fn the_transfers_of_a_snapshot_are_not_new_income() {
     let mut accounts = accounts(10);
-    let (row, kept) = (Income::transfer(AssetId(1), Amount(5), 0, Stamp(2)), accounts.retention);
-    accounts.futures_mut(ALICE).unwrap().add_income(row, kept);
+    let transfer = Income::transfer(AssetId(1), Amount(5), 0, Stamp(2));
+    let retention = accounts.retention;
+    accounts.futures_mut(ALICE).unwrap().add_income(transfer, retention);
     assert_eq!(accounts.account(ALICE).unwrap().futures.income.len(), 1);
     accounts.begin_after(Stamp(2), OrderListId::NONE);
     assert!(accounts.account(ALICE).unwrap().futures.income.is_empty());
