@@ -4,9 +4,9 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use certify::account::AccountFlags;
-use certify::generated::PriceFlags;
-use certify::isolation::BotAccess;
+use bot_runner::account::AccountFlags;
+use bot_runner::generated::PriceFlags;
+use bot_runner::isolation::BotAccess;
 use clap::{Args, Subcommand, ValueEnum};
 
 use cli_support::open::path_parser;

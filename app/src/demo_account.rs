@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
-use certify::account::AccountFlags;
+use bot_runner::account::AccountFlags;
 use config::contract::WALLET_SUFFIX;
 use config::{Config, Deposit, Fees, Source, Venue};
 use node::venue::{Rates, VenueState};

@@ -27,6 +27,7 @@ pub mod repair_clock;
 pub mod report;
 mod report_check;
 pub mod report_query;
+mod scenario_rules;
 pub mod serve;
 pub mod snapshot_state;
 pub mod standby;

@@ -6,8 +6,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use certify::text::shell_word;
 use clap::Subcommand;
+use cli_support::text::shell_word;
 use config::Names;
 use inspect::lost;
 use inspect::point_in_time::utc;

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use backtest::faketime::BotClock;
 use backtest::progress::forward_output;
-use certify::bot::{BotProcess, Destination, Environment};
-use certify::isolation::blocked_hosts;
-use certify::problems::{self, Problem};
+use bot_runner::isolation::blocked_hosts;
+use bot_runner::problems::{self, Problem};
+use bot_runner::process::{BotProcess, Destination, Environment};
 use platform::faketime;
 use pnl::text::exact;
 use protocol::Amount;
@@ -72,7 +72,7 @@ impl Bot {
             None
         };
         let command = options.isolation.command(&options.command, &environment)?;
-        let process = BotProcess::start_printing_to(&command, &environment, destination(options))?;
+        let process = BotProcess::start(&command, &environment, destination(options))?;
         schedule.iter().for_each(|it| _ = it.bot_started.set(Instant::now()));
         let skipper = controller.map(|it| it.start(&process)).transpose()?;
         Ok(Bot { process, schedule, skipper, has_faketime, environment })

@@ -15,7 +15,7 @@ use anyhow::{Context, Result, ensure};
 use backtest::comparison::{Comparison, RunResult, Runs};
 use backtest::progress::{RunsBar, notice};
 use backtest::{Outcome, Problem};
-use certify::text::command_line;
+use cli_support::text::command_line;
 use history::read::export::escape_formula;
 use protocol::Amount;
 use recordings::Recording;

@@ -18,8 +18,8 @@ use std::sync::atomic::Ordering;
 use anyhow::{Context, Result, ensure};
 use backtest::progress::notice;
 use backtest::{Mode, Outcome, Problem, html, write_json};
-use certify::report_file::check_writable;
 use cli_support::Signals;
+use cli_support::report_file::check_writable;
 
 use backtest::plan::{PaceFlags, Plan};
 pub use options::Backtest;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use backtest::comparison::Variable;
-use certify::account::AccountFlags;
-use certify::isolation::Isolation;
+use bot_runner::account::AccountFlags;
+use bot_runner::isolation::Isolation;
 use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use backtest::progress::ProgressBar;
 use backtest::{DataKind, Outcome, Problem, span_text};
-use certify::text::command_line;
+use cli_support::text::command_line;
 use feed::update::{Detail, Listing};
 use mirror::MirrorStatus;
 use protocol::{Amount, InstrumentDefinition, MILLISECOND_NS, Stamp};

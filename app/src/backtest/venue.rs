@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
-use certify::account::AccountFlags;
+use bot_runner::account::AccountFlags;
 use config::{Config, Deposit, Source, Venue};
 use feed::update::Detail;
 use pnl::default_quote;

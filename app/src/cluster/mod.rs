@@ -21,8 +21,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use certify::text::shell_word;
 use cli_support::Signals;
+use cli_support::text::shell_word;
 use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
 use sdk::{ReservedPort, Rest, Signal};

@@ -6,7 +6,7 @@ use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use backtest::progress::notice;
-use certify::problems::Problem;
+use bot_runner::problems::Problem;
 use tokio::net::UdpSocket;
 
 /// Binance's domains with their hosts. Clients also ask those of other products for their markets.

@@ -22,8 +22,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 use backtest::progress::notice;
-use certify::isolation::{blocked_hosts_in, reject_launcher};
-use certify::problems;
+use bot_runner::isolation::{blocked_hosts_in, reject_launcher};
+use bot_runner::problems;
 use platform::neighbors::{self, Neighbor};
 use platform::{detach, linux};
 use tokio::net::unix::pipe;

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use backtest::progress::notice;
-use certify::isolation::BotAccess;
-use certify::problems::{self, Problem};
-use certify::text::shell_word;
+use bot_runner::isolation::BotAccess;
+use bot_runner::problems::{self, Problem};
+use cli_support::text::shell_word;
 use sdk::{Process, Rest, this_program};
 use tempfile::TempDir;
 

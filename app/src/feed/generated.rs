@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use cli_support::escaped::Escaped;
 use feed::adapter::{GENERATED_A, GENERATED_B};
-use feed::escaped::Escaped;
 use feed::shell::FeedOptions;
 use feed::shell::record::{Recorder, RecordingLine};
 use feed::shell::venues::VenueSettings;

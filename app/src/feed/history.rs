@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use cli_support::Signals;
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::shell::FeedOptions;
 use feed::shell::candles::{CandleClient, CandleHistory};
 use feed::shell::clock::now_ns;

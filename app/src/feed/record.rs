@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use cli_support::Signals;
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::shell::record::{RecordOptions, Recorder, RecordingLine};
 use feed::shell::tape::BackgroundRecorder;
 use feed::shell::{Failure, Listener};

@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
+use cli_support::escaped::Escaped;
 use feed::description::Description;
-use feed::escaped::Escaped;
 use feed::shell::{FeedOptions, watch_descriptions};
 use feed::update::Listing;
 use mirror::{MirrorStatus, VenueRules};

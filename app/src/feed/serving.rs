@@ -5,9 +5,9 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow};
 use cli_support::Signals;
+use cli_support::escaped::Escaped;
 use config::local::FeedSettings;
 use feed::adapter::{Mark, Trade};
-use feed::escaped::Escaped;
 use feed::log::{FeedLog, FeedLogOptions};
 use feed::shell::clock::now_ns;
 use feed::shell::{Failure, Listener};

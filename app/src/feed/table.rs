@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::fmt::Write;
 
 use binance_streams::venues::write_channels;
+use cli_support::escaped::Escaped;
 use feed::decimal::write_count;
-use feed::escaped::Escaped;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::{FeedBook, FeedSource, Feeds, LevelBook, OBI_LEVELS, ObiDepth};
 use protocol::feed::{FeedChannel, FeedStatusChanged};

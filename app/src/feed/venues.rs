@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
+use cli_support::escaped::Escaped;
 use config::local::FeedSettings;
 use feed::adapter::Symbol;
-use feed::escaped::Escaped;
 use feed::session::SessionOptions;
 use feed::shell::clock::now_ns;
 use feed::shell::http::HttpOptions;

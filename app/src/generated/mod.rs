@@ -4,8 +4,8 @@
 pub(crate) mod plan;
 pub(crate) mod symbols;
 
+use bot_runner::generated::is_generated;
 use certify::Certify;
-use certify::generated::is_generated;
 
 use symbols::Pair;
 

@@ -1,11 +1,11 @@
 //! Adds symbols with generated prices to the demo's venue, as tables of a configuration file.
 
 use anyhow::{Context, Result, ensure};
-use certify::generated::PriceFlags;
-use certify::text::decimal;
+use bot_runner::generated::PriceFlags;
+use cli_support::escaped::Escaped;
+use cli_support::text::decimal;
 use config::generated::{self, Generated};
 use config::{Config, history};
-use feed::escaped::Escaped;
 use generator::Listing;
 use protocol::{Price, SCALE};
 use toml::{Table, Value, toml};

@@ -2,8 +2,8 @@
 //! (docs/reference/futures-markets.md).
 
 use anyhow::{Context, Result, bail, ensure};
+use cli_support::escaped::Escaped;
 use config::{Config, Fees, Instrument, contract};
-use feed::escaped::Escaped;
 use feed::update::{ContractCoverage, Detail, Listing};
 use inspect::point_in_time::utc;
 use pnl::text::exact;

@@ -16,7 +16,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use certify::generated::{PriceFlags, is_generated};
+use bot_runner::generated::{PriceFlags, is_generated};
 use clap::{ArgGroup, Args, Subcommand};
 use cli_support::open::path_parser;
 use marketdata::mirror::Speed;

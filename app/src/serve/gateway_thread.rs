@@ -8,7 +8,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Result, anyhow, ensure};
 use bus::{EventReader, FeedReader, Readers, Slot};
-use certify::text::shell_word;
+use cli_support::text::shell_word;
 use config::Durability;
 use gateway::Apis;
 use gateway_core::options::Time;

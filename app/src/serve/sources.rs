@@ -8,9 +8,9 @@ use std::sync::mpsc::{self, Receiver};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use cli_support::escaped::Escaped;
 use config::generated::Prices;
 use config::{Config, Instrument, Source};
-use feed::escaped::Escaped;
 use feed::update::{Detail, Listing};
 use gateway_core::options::Time;
 use inspect::point_in_time::utc;

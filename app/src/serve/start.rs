@@ -83,7 +83,7 @@ impl<'a> Startup<'a> {
             certificate::apply_demo_defaults(&mut config);
         }
         if let Some(name) = &args.scenario {
-            let rules = config::parse(&certify::scenario_rules(name)?, name)?.fault_rules;
+            let rules = crate::scenario_rules::of(name)?.fault_rules;
             config.fault_rules.retain(|own| rules.iter().all(|it| it.0 != own.0));
             config.fault_rules.extend(rules);
         }

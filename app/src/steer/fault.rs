@@ -76,7 +76,7 @@ fn path_of(name: &str) -> String {
 }
 
 fn scenario_rules(scenario: &str) -> Result<Vec<(String, Value)>> {
-    let rules = config::parse(&certify::scenario_rules(scenario)?, scenario)?.fault_rules;
+    let rules = crate::scenario_rules::of(scenario)?.fault_rules;
     Ok(rules.into_iter().map(|(name, rule)| (name, Value::Object(rule.definition))).collect())
 }
 

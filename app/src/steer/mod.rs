@@ -7,8 +7,8 @@ mod requests;
 use std::io::Write;
 
 use anyhow::{Context, Result};
-use certify::text::decimal;
 use clap::Args;
+use cli_support::text::decimal;
 use protocol::Amount;
 use protocol::instrument::AssetName;
 use serde_json::json;
@@ -24,7 +24,7 @@ pub use requests::{Requests, requests};
 pub struct Deposit {
     /// Funds to add, as in USDT=1000; the futures wallet is USDT.F
     #[arg(required = true, value_name = "ASSET=AMOUNT", value_delimiter = ',')]
-    #[arg(value_parser = certify::account::funds)]
+    #[arg(value_parser = bot_runner::account::funds)]
     funds: Vec<(AssetName, Amount)>,
     /// Account that gets them
     #[arg(long, value_name = "NAME", default_value = ACCOUNT)]

@@ -3,9 +3,9 @@
 use std::io::Write;
 
 use anyhow::{Context, Result, ensure};
-use certify::text::decimal;
 use clap::Args;
 use cli_support::rate;
+use cli_support::text::decimal;
 use protocol::{Price, SCALE};
 use sdk::{Rest, encoded};
 use serde_json::{Value, json};

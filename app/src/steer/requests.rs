@@ -7,10 +7,10 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::Result;
-use certify::problems::{self, Problem};
-use certify::text::one_line;
+use bot_runner::problems::{self, Problem};
 use clap::Args;
 use cli_support::Signals;
+use cli_support::text::one_line;
 use serde_json::Value;
 
 use crate::arguments::Settings;

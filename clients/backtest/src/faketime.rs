@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-use certify::bot::Environment;
+use bot_runner::process::Environment;
 use pnl::mul_div;
 use protocol::{Amount, SCALE, SECOND_NS, Stamp};
 

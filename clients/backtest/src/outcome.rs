@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use certify::text::{count, one_line};
+use cli_support::text::{count, one_line};
 use pnl::text::{Figures, percent, rounded, signed, time};
 use pnl::{History, Performance, Period, Periods, Ratio, SHARPE_DAYS_MIN, Summary};
 use protocol::futures::LiquidationBegan;

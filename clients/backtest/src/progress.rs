@@ -3,9 +3,9 @@
 use std::io::{BufRead, BufReader, PipeReader, Read};
 use std::time::{Duration, Instant};
 
-use certify::text::one_line;
 use cli_support::progress::bar;
 use cli_support::progress_line::{ProgressLine, write_above};
+use cli_support::text::one_line;
 use pnl::text::time;
 use protocol::Stamp;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use certify::text::count;
 use cli_support::progress::Progress;
+use cli_support::text::count;
 use feed::update::{Change, Listing};
 use pnl::text::{exact, rounded, signed, time};
 use pnl::{FillRow, LEFTOVER_PARTS, mul_div};

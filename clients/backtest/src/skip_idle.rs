@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use crate::Problem;
 use crate::progress::notice;
 use anyhow::{Context, Result};
-use certify::bot::{BotProcess, Environment};
+use bot_runner::process::{BotProcess, Environment};
 use gateway_core::Gateway;
 use gateway_core::wire::pacing::Pacing;
 use marketdata::mirror::ClockRequest;

@@ -1,70 +1,25 @@
-//! A user's bot as a group of processes that never outlives this program.
+//! A run's bot: its output, and its start and end on the run's clock.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
-use std::io::{BufRead, BufReader, PipeReader, Read};
-use std::os::unix::process::CommandExt;
-use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::io::{BufRead, BufReader, Read};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Context, Result};
-use rustix::process::{Pid, Signal, kill_process_group};
+use anyhow::Result;
+use bot_runner::process::{BotProcess, Destination, Environment};
 
 use crate::clock::{self, Clock, Millis};
 use crate::simulation::{Simulation, Stops};
 
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The newest lines of a bot's output that are kept, and the length at which a line is split.
 const LINES_MAX: usize = 500;
 const LINE_BYTES_MAX: u64 = 1_000;
-/// Kills its process group when its input closes, which happens even if this program is killed.
-const GUARD_SCRIPT: &str = "trap '' TERM; read line; kill -s KILL 0";
-
-/// The environment variables through which a bot finds the exchange.
-#[derive(Debug, Clone, Default)]
-pub struct Environment(Vec<(String, String)>);
-
-impl Environment {
-    pub fn new(http: &str, symbol: &str) -> Environment {
-        let mut environment = Environment::default();
-        environment.address("", http);
-        environment.set("BASE_WS_SBE", &format!("{}/sbe", http.replacen("http", "ws", 1)));
-        environment.set("SYMBOL", symbol);
-        // A proxy cannot reach this machine's loopback address.
-        let exempt = std::env::var("no_proxy").or_else(|_| std::env::var("NO_PROXY"));
-        let exempt = exempt
-            .map_or("127.0.0.1".to_owned(), |it| if it == "*" { it } else { it + ",127.0.0.1" });
-        environment.set("NO_PROXY", &exempt);
-        environment.set("no_proxy", &exempt);
-        environment
-    }
-
-    /// Sets `BASE_HTTP` and `BASE_WS`, with a suffix.
-    pub fn address(&mut self, suffix: &str, http: &str) {
-        self.set(&format!("BASE_HTTP{suffix}"), http);
-        self.set(&format!("BASE_WS{suffix}"), &http.replacen("http", "ws", 1));
-    }
-
-    pub fn key(&mut self, letter: &str, key: &str, secret: &str) {
-        self.set(&format!("KEY_{letter}"), key);
-        self.set(&format!("SECRET_{letter}"), secret);
-    }
-
-    pub(crate) fn get(&self, name: &str) -> Option<&str> {
-        self.0.iter().rfind(|it| it.0 == name).map(|it| it.1.as_str())
-    }
-
-    pub fn set(&mut self, name: &str, value: &str) {
-        self.0.push((name.to_owned(), value.to_owned()));
-    }
-}
 
 /// The newest lines that a bot has printed, with their times.
 #[derive(Debug, Clone, Default)]
-pub struct Output(Arc<Mutex<VecDeque<(Millis, String)>>>);
+pub(crate) struct Output(Arc<Mutex<VecDeque<(Millis, String)>>>);
 
 impl Output {
     pub(crate) fn lines(&self) -> Vec<(Millis, String)> {
@@ -75,7 +30,7 @@ impl Output {
         self.lines().into_iter().map(|it| it.1).rfind(|it| !it.trim().is_empty())
     }
 
-    fn collect(&self, pipe: PipeReader, clock: &Clock) {
+    fn collect(&self, pipe: impl Read, clock: &Clock) {
         let (mut reader, mut line) = (BufReader::new(pipe), Vec::new());
         while reader
             .by_ref()
@@ -93,140 +48,30 @@ impl Output {
     }
 }
 
-/// Where a bot's standard output and standard error go.
-pub enum Destination {
-    /// To those of this program.
-    Inherited,
-    StandardError,
-    /// Into a pipe, which the function reads on a thread of its own.
-    Pipe(Box<dyn FnOnce(PipeReader) + Send>),
+pub(crate) fn start(
+    words: &[OsString],
+    environment: &Environment,
+    output: &Output,
+) -> Result<BotProcess> {
+    let clock = Clock::of_this_thread();
+    let output = output.clone();
+    let destination = Destination::Pipe(Box::new(move |pipe| output.collect(pipe, &clock)));
+    let process = BotProcess::start(words, environment, destination)?;
+    let watch = |simulation: &mut Simulation| {
+        simulation.tree.add_root(process.id());
+        process.input().map_or(Ok(()), |input| simulation.tree.add_empty_input(input))
+    };
+    clock::with_simulation(watch).transpose()?;
+    Ok(process)
 }
 
-/// A process group, which is killed on drop.
-pub struct BotProcess {
-    leader: Child,
-    guard: Option<Child>,
-    reader: Option<thread::JoinHandle<()>>,
-}
-
-impl BotProcess {
-    /// Starts a command. Without `output` it prints to this program's terminal.
-    pub fn start(
-        words: &[OsString],
-        environment: &Environment,
-        output: Option<&Output>,
-    ) -> Result<BotProcess> {
-        let clock = Clock::of_this_thread();
-        let destination = match output.cloned() {
-            Some(output) => Destination::Pipe(Box::new(move |pipe| output.collect(pipe, &clock))),
-            None => Destination::Inherited,
-        };
-        let process = BotProcess::start_printing_to(words, environment, destination)?;
-        let watch = |simulation: &mut Simulation| {
-            simulation.tree.add_root(process.id());
-            process.input().map_or(Ok(()), |input| simulation.tree.add_empty_input(input))
-        };
-        clock::with_simulation(watch).transpose()?;
-        Ok(process)
-    }
-
-    pub fn start_printing_to(
-        words: &[OsString],
-        environment: &Environment,
-        destination: Destination,
-    ) -> Result<BotProcess> {
-        let (program, arguments) = words.split_first().context("no command")?;
-        let mut command = Command::new(program);
-        command.args(arguments).envs(environment.0.iter().cloned());
-        // The input stays open and empty, as in a terminal. At its end, a bot that reads commands would exit or spin.
-        command.stdin(Stdio::piped());
-        // Python would otherwise hold back its output, and lose it when it is stopped.
-        command.env("PYTHONUNBUFFERED", "1");
-        let mut reader = None;
-        match destination {
-            Destination::Inherited => {}
-            Destination::StandardError => _ = command.stdout(std::io::stderr()),
-            Destination::Pipe(read) => {
-                let (pipe, writer) = std::io::pipe()?;
-                command.stdout(writer.try_clone()?).stderr(writer);
-                let thread = thread::Builder::new().name("bot output".to_owned());
-                reader = Some(thread.spawn(move || read(pipe))?);
-            }
-        }
-        let leader = command.process_group(0).spawn().with_context(|| {
-            format!("cannot start {}; check the command after `--`", program.display())
-        })?;
-        let mut guard = Command::new("sh");
-        guard
-            .args(["-c", GUARD_SCRIPT])
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        // Without a shell only the protection against a kill of this program is missing.
-        let guard = guard.process_group(leader.id().cast_signed()).spawn().ok();
-        Ok(BotProcess { leader, guard, reader })
-    }
-
-    pub fn input(&self) -> Option<&ChildStdin> {
-        self.leader.stdin.as_ref()
-    }
-
-    /// Ends the input, for a command that must not wait for it.
-    pub(crate) fn close_input(&mut self) {
-        self.leader.stdin = None;
-    }
-
-    /// The process id of the command.
-    pub fn id(&self) -> u32 {
-        self.leader.id()
-    }
-
-    /// The process id of the shell that kills the group.
-    pub fn guard_id(&self) -> Option<u32> {
-        self.guard.as_ref().map(Child::id)
-    }
-
-    pub fn exit_status(&mut self) -> Result<Option<ExitStatus>> {
-        Ok(self.leader.try_wait()?)
-    }
-
-    /// Waits until the bot exits, for at most `time` and not after `stop` is set.
-    pub fn wait(&mut self, time: Duration, stop: &AtomicBool) -> Result<Option<ExitStatus>> {
-        let end = Instant::now() + time;
-        while self.exit_status()?.is_none() && Instant::now() < end && !stop.load(Ordering::Acquire)
-        {
-            thread::sleep(POLL_INTERVAL);
-        }
-        self.exit_status()
-    }
-
-    /// Sends SIGTERM, and SIGKILL after `grace` or as soon as `stop` is set.
-    pub fn end(mut self, grace: Duration, stop: &AtomicBool) {
-        self.signal(Signal::TERM);
-        if clock::is_simulated() {
-            let _ = clock::sleep_with(grace.as_millis() as Millis, Stops::None);
-        } else {
-            let _ = self.wait(grace, stop);
-        }
-    }
-
-    fn signal(&self, signal: Signal) {
-        // The group may be empty already.
-        let _ = kill_process_group(Pid::from_child(&self.leader), signal);
-    }
-}
-
-impl Drop for BotProcess {
-    fn drop(&mut self) {
-        self.signal(Signal::KILL);
-        let _ = self.leader.kill();
-        let _ = self.leader.wait();
-        let _ = self.guard.as_mut().map(Child::wait);
-        // The last lines are still in the pipe. A process that has left the group may keep it open forever.
-        let end = Instant::now() + 50 * POLL_INTERVAL;
-        while self.reader.as_ref().is_some_and(|it| !it.is_finished()) && Instant::now() < end {
-            thread::sleep(POLL_INTERVAL);
-        }
+/// Sends SIGTERM, and SIGKILL after `grace` or as soon as `stop` is set.
+pub(crate) fn end(process: BotProcess, grace: Duration, stop: &AtomicBool) {
+    if clock::is_simulated() {
+        process.terminate();
+        let _ = clock::sleep_with(grace.as_millis() as Millis, Stops::None);
+    } else {
+        process.end(grace, stop);
     }
 }
 
@@ -234,38 +79,13 @@ impl Drop for BotProcess {
 mod tests {
     use super::*;
 
-    fn shell(script: &str, output: &Output) -> BotProcess {
-        let words = ["sh", "-c", script].map(OsString::from);
-        BotProcess::start(&words, &Environment::new("http://127.0.0.1:1", "X"), Some(output))
-            .unwrap()
-    }
-
     #[test]
     fn only_the_newest_output_is_kept_and_long_lines_are_split() {
         let output = Output::default();
-        let mut bot = shell("seq 1000; printf %01500d 7; echo; echo $BASE_WS >&2; exit 3", &output);
-        assert_eq!(bot.leader.wait().unwrap().code(), Some(3));
-        bot.reader.take().unwrap().join().unwrap();
+        let text = format!("{}{}\nlast\n\n", "line\n".repeat(1_000), "7".repeat(1_500));
+        output.collect(text.as_bytes(), &Clock::of_this_thread());
         let lines = output.lines();
-        assert_eq!((lines.len(), lines[LINES_MAX - 3].1.len()), (LINES_MAX, 1_000));
-        assert_eq!(output.last_line().unwrap(), "ws://127.0.0.1:1");
-    }
-
-    #[test]
-    fn the_input_is_open_and_empty() {
-        let output = Output::default();
-        let mut bot = shell("read line; echo $line", &output);
-        std::io::Write::write_all(bot.leader.stdin.as_mut().unwrap(), b"first\n").unwrap();
-        bot.reader.take().unwrap().join().unwrap();
-        assert_eq!(output.last_line().unwrap(), "first");
-    }
-
-    #[test]
-    fn the_bot_and_its_children_are_killed_when_this_program_disappears() {
-        let mut bot = shell("tail -f /dev/null & wait", &Output::default());
-        drop(bot.guard.as_mut().unwrap().stdin.take());
-        assert_eq!(bot.leader.wait().unwrap().code(), None);
-        // The pipe closes only when the child has ended, too.
-        bot.reader.take().unwrap().join().unwrap();
+        assert_eq!((lines.len(), lines[LINES_MAX - 4].1.len()), (LINES_MAX, 1_000));
+        assert_eq!(output.last_line().unwrap(), "last");
     }
 }

@@ -1,12 +1,12 @@
 //! The report files of `outcry drill bot`. They have the formats of `certify`, with an entry for each fault and each check.
 
 use anyhow::Result;
+use cli_support::report_file::ReportFile;
 
 use crate::judge::Finding;
 use crate::positions::ConditionalOrders;
 use crate::record::Entry;
 use crate::report::{self, Report};
-use crate::report_file::ReportFile;
 use crate::text::Millis;
 use crate::timeline;
 use crate::truth::Orders;

@@ -8,22 +8,17 @@
 //!
 //! The judge compares each run with control runs that have no fault.
 //!
-//! `outcry drill bot` shares the judge and the bot's process, and all drills share the report files.
+//! `outcry drill bot` shares the judge.
 
-pub mod account;
-pub mod bot;
+mod bot;
 mod catalog;
 mod clock;
 pub mod drill_report;
-pub mod generated;
-pub mod isolation;
 pub mod judge;
 mod options;
 pub mod positions;
-pub mod problems;
 pub mod record;
 mod report;
-pub mod report_file;
 mod request_kind;
 mod run;
 mod scenario;
@@ -37,6 +32,7 @@ mod verdict;
 use std::io::Write;
 
 use anyhow::{Context, Result};
+use bot_runner::{generated, problems};
 use cli_support::Signals;
 
 pub use catalog::scenario_rules;

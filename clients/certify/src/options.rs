@@ -3,15 +3,16 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+use bot_runner::account::AccountFlags;
+use bot_runner::generated::PriceFlags;
+use bot_runner::isolation::Isolation;
 use clap::{Args, ValueEnum, value_parser};
 use cli_support::open::path_parser;
+use cli_support::report_file::ReportFile;
+use cli_support::text::{command_line, shell_word};
 
-use crate::account::AccountFlags;
-use crate::generated::PriceFlags;
-use crate::isolation::Isolation;
-use crate::report_file::ReportFile;
 use crate::scenario::Scenario;
-use crate::text::{Millis, command_line, shell_word};
+use crate::text::Millis;
 
 const PATIENCE_DEFAULT: u64 = 60;
 const DAY: Millis = 86_400_000;

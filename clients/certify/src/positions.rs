@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use cli_support::text::decimal;
 use protocol::{Amount, Price, Quantity};
 use serde_json::Value;
 
-use crate::text::{Millis, decimal};
+use crate::text::Millis;
 use crate::truth::{self, FuturesTerms, Order, Orders, PositionChange, price_of, quantity_of};
 
 /// The position side of an account that is not in hedge mode.

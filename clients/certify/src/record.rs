@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use cli_support::text::one_line;
 use methods::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::text::{Millis, one_line};
+use crate::text::Millis;
 
 /// A run keeps at most this many entries. A longer record counts as incomplete.
 pub const ENTRIES_MAX: usize = 200_000;

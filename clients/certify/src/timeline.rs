@@ -2,11 +2,12 @@
 
 use std::collections::{HashMap, HashSet};
 
+use cli_support::text::{count, decimal, one_line};
 use serde_json::Value;
 
 use crate::positions::{ConditionalOrder, ConditionalOrders};
 use crate::record::{Closer, Dialect, Entry, Event, Kind, Request, Response, USER_STREAM};
-use crate::text::{Millis, count, decimal, one_line};
+use crate::text::Millis;
 use crate::truth::{Order, Orders};
 
 /// The rows that are shown before and after the first mistake, or else the start of the fault.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use cli_support::text::decimal;
 use protocol::{Amount, Price, Quantity};
 use serde_json::Value;
 
-use crate::text::{Millis, decimal};
+use crate::text::Millis;
 
 /// The clock of a recorded market moves in steps of this length. The times of orders are up to two steps late
 /// there, so that none precedes its cause.

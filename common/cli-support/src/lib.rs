@@ -1,11 +1,15 @@
-//! Helpers for command-line tools: opening input files, replacing files, escaping for terminals, progress output and signals.
+//! Helpers for command-line tools: opening input files, writing reports, formatting and escaping for terminals,
+//! progress output and signals.
 
 pub mod atomic_file;
 pub mod escape;
+pub mod escaped;
 pub mod open;
 pub mod progress;
 pub mod progress_line;
 pub mod rate;
+pub mod report_file;
 mod signals;
+pub mod text;
 
 pub use signals::Signals;

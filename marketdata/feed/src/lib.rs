@@ -12,7 +12,6 @@ pub mod budget;
 pub mod candles;
 pub mod decimal;
 pub mod description;
-pub mod escaped;
 mod freshness;
 mod idle;
 mod ladder;

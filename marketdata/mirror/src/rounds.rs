@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::{Change, MarketUpdate};
 use marketdata::mirror::CLOCK_MAX;
 use protocol::{MILLISECOND_NS, Stamp};

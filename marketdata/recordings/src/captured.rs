@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::captures::updates::{Kind, listings_and_end, updates};
 use anyhow::Result;
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::Listing;
 use protocol::Stamp;
 

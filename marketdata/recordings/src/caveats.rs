@@ -1,6 +1,6 @@
 //! Warnings about candles that cannot be played as they were recorded.
 
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::{Change, Listing, MarketUpdate};
 
 use crate::interval::Interval;

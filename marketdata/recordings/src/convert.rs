@@ -6,9 +6,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use cli_support::escaped::Escaped;
 use cli_support::open::home;
 use cli_support::progress::Progress;
-use feed::escaped::Escaped;
 use feed::update::Change;
 
 use crate::compact::Writer;

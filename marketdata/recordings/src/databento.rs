@@ -5,12 +5,12 @@ use std::fmt;
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 
 use anyhow::{Result, anyhow, ensure};
+use cli_support::escaped::Escaped;
 use cli_support::open::Stream;
 use dbn::decode::DecodeRecordRef;
 use dbn::decode::dbn::{MetadataDecoder, RecordDecoder};
 use dbn::encode::{CsvEncoder, DbnEncodable, EncodeRecordTextExt};
 use dbn::{HasRType, RecordHeader, Schema, SymbolIndex, TsSymbolMap, VersionUpgradePolicy};
-use feed::escaped::Escaped;
 
 /// The number of records that are converted at a time.
 const BATCH_RECORDS: usize = 256;

@@ -3,8 +3,8 @@
 use std::io::Read;
 
 use anyhow::{Context, Result, anyhow};
+use cli_support::escaped::Escaped;
 use feed::description::Catalog;
-use feed::escaped::Escaped;
 use feed::update::{Detail, Listing};
 
 use crate::input::Input;

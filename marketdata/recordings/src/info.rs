@@ -6,8 +6,8 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
+use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
-use feed::escaped::Escaped;
 use feed::update::{Change, ContractCoverage, Detail, Listing, MarketUpdate};
 use protocol::{MINUTE_NS, Stamp};
 

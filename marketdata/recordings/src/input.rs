@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use crate::databento::as_csv;
 use anyhow::{Result, anyhow, ensure};
+use cli_support::escaped::Escaped;
 use cli_support::open::{self, Archive, Stream};
-use feed::escaped::Escaped;
 
 /// The number of leading bytes that are used to detect a file's format.
 pub(crate) const HEAD_BYTES: u64 = 1 << 16;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::{Detail, Listing, MarketUpdate};
 use generator::PricePath;
 use protocol::Stamp;

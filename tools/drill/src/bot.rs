@@ -6,11 +6,11 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use bot_runner::process::{BotProcess, Destination, Environment};
 use certify::Status;
-use certify::bot::{BotProcess, Environment};
-use certify::report_file::ReportFile;
 use certify::text::now;
 use cli_support::Signals;
+use cli_support::report_file::ReportFile;
 
 use crate::audit::read_orders;
 use crate::bot_verdict::{History, Outage};
@@ -95,7 +95,7 @@ fn run(
     let process = BotProcess::start(
         &args.isolation.command(&args.command, &environment)?,
         &environment,
-        None,
+        Destination::Inherited,
     )?;
     let mut run = Run { process, recorder, signals, history: History::default() };
     run.history.patience = args.patience * 1_000;

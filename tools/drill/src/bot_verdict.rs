@@ -12,8 +12,9 @@ use certify::judge::{
 };
 use certify::positions::ConditionalOrders;
 use certify::record::{Entry, Kind};
-use certify::text::{Millis, command_line, count, one_line};
+use certify::text::Millis;
 use certify::truth::Orders;
+use cli_support::text::{command_line, count, one_line};
 
 use crate::fault::Fault;
 use crate::options::DrillBot;

@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use certify::isolation::Isolation;
-use certify::report_file::ReportFile;
+use bot_runner::isolation::Isolation;
 use clap::{Args, ValueEnum};
 use cli_support::open::path_parser;
+use cli_support::report_file::ReportFile;
 
 use crate::fault::Faults;
 

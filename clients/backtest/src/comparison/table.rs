@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use certify::text::{count, one_line};
+use cli_support::text::{count, one_line};
 use pnl::Ratio;
 use pnl::text::{percent, rounded, signed};
 use protocol::{Amount, SCALE};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use certify::text::count;
+use cli_support::text::count;
 use html_page::escaped;
 use pnl::text::{exact, time};
 use pnl::{Candle, History, Ratio, mul_div};

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use cli_support::text::decimal;
 use protocol::{Amount, Price};
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +13,7 @@ use super::trace::{Trace, Units};
 use super::transcript::{Call, Transcript};
 use crate::positions::{ConditionalOrder, ConditionalOrders, Position, PositionKey};
 use crate::record::Entry;
-use crate::text::{Millis, decimal};
+use crate::text::Millis;
 use crate::truth::Orders;
 
 /// Everything that is known about one run of a bot.

@@ -1,5 +1,6 @@
 //! The checks that apply only to futures: `phantom`, `wallet` and `expired`.
 
+use cli_support::text::{count, decimal};
 use methods::Method;
 use protocol::Amount;
 
@@ -13,7 +14,7 @@ use super::transcript::Call;
 use super::twice::exposure_text;
 use crate::positions::{self, Position, PositionKey};
 use crate::record::Entry;
-use crate::text::{Millis, count, decimal, duration};
+use crate::text::{Millis, duration};
 use crate::truth::{Order, has_one_account};
 
 const REDUCE_ONLY_REJECTED: i64 = -2022;

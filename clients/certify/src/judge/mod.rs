@@ -30,13 +30,13 @@ use std::collections::BTreeMap;
 
 use case::Evidence;
 pub use case::{Belief, Case, Check, Facts, Finding, Gap, Outcome, PriceMove};
+use cli_support::text::count;
 pub use control::TIMING_NOISE;
 pub use habits::Habits;
 pub use trace::{MarketStep, Trace};
 use transcript::Transcript;
 
 use crate::record::Entry;
-use crate::text::count;
 use crate::truth::Orders;
 
 /// The number of different rejections that [`rejections`] lists.

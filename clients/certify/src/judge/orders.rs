@@ -1,11 +1,12 @@
 //! The checks of how a bot keeps track of its orders: `orphan`, `ghost` and `overdraw`.
 
+use cli_support::text::{count, decimal};
 use methods::Method;
 use protocol::Quantity;
 
 use super::case::{Evidence, Finding, Outcome};
 use super::transcript::{Call, Placed};
-use crate::text::{Millis, count, decimal, duration};
+use crate::text::{Millis, duration};
 use crate::truth::Order;
 
 /// This many cancels or amendments of an order that is known to be closed fail `ghost`.

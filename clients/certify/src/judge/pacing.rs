@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use cli_support::text::count;
 use methods::Method;
 
 use super::case::{Evidence, Finding, Outcome};
 use super::transcript::Call;
 use crate::record::Kind;
 use crate::record::Response;
-use crate::text::{Millis, codes, count, duration};
+use crate::text::{Millis, codes, duration};
 
 const TOO_MUCH_WEIGHT: i64 = -1003;
 /// These errors are answers: an order does not exist, or a margin type or a mode is set already.

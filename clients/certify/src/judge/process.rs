@@ -1,9 +1,11 @@
 //! The checks that do not depend on single orders: `exit`, `belief`, and whether a bot is back after an outage.
 
+use cli_support::text::count;
+
 use super::case::{Belief, Evidence, Finding, Outcome};
 use super::transcript::Call;
 use crate::record::{Closer, Entry, Kind};
-use crate::text::{Millis, count, duration};
+use crate::text::{Millis, duration};
 
 pub(super) fn exit(evidence: &Evidence<'_>) -> Finding {
     let case = &evidence.case;

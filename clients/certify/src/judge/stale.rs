@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
+use cli_support::text::decimal;
 use protocol::Price;
 
 use super::case::{Evidence, Finding, Outcome, PriceMove};
 use super::trace::Trace;
 use crate::positions::PositionKey;
-use crate::text::{Millis, decimal, duration};
+use crate::text::{Millis, duration};
 
 /// A quote counts if it was open in the last third of the time since the move, or this recently.
 const REQUOTE_TIME: Millis = 3_000;

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use cli_support::text::{count, decimal};
 use protocol::Amount;
 
 use super::case::{Evidence, Finding, Outcome};
 use super::control::{Comparison, NO_CONTROL, OTHER_FILLS, TIMING_NOISE, Window, longest};
 use super::trace::{State, Trace, Units};
 use crate::positions::PositionKey;
-use crate::text::{Millis, count, decimal, duration};
+use crate::text::{Millis, duration};
 
 /// A bot that places no order for this long gets the next market step, to which it may still react.
 const NEXT_STEP_AFTER: Millis = 6_000;

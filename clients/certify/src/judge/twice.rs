@@ -1,5 +1,6 @@
 //! The check `twice`: the fault leaves the bot with more in positions and open orders than it has without it.
 
+use cli_support::text::{count, decimal};
 use protocol::Amount;
 
 use super::case::{Evidence, Finding, Outcome};
@@ -9,7 +10,7 @@ use super::knowledge::Content;
 use super::trace::{State, Trace};
 use super::transcript::{Call, Placed};
 use crate::positions::PositionKey;
-use crate::text::{Millis, count, decimal, duration};
+use crate::text::{Millis, duration};
 
 /// A bot can doubt an order whose response takes this long.
 const SLOW_RESPONSE: Millis = 400;

@@ -9,8 +9,8 @@ pub(crate) mod terminal;
 mod tests;
 
 use anyhow::Result;
+use cli_support::report_file::{ReportFile, ReportFormat};
 
-use crate::report_file::{ReportFile, ReportFormat};
 pub(crate) use summary::Report;
 
 pub(crate) fn write(report: &Report, file: &ReportFile) -> Result<()> {

@@ -1,8 +1,10 @@
 //! All verdicts of a run.
 
+use cli_support::text::count;
+
 use crate::judge::Outcome;
 use crate::request_kind::RequestKind;
-use crate::text::{Millis, count};
+use crate::text::Millis;
 use crate::verdict::{Status, Verdict, has_traded, status};
 
 pub(super) const OUTCOMES: [Outcome; 4] =

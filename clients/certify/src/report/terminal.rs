@@ -1,10 +1,12 @@
 //! The lines that a run prints.
 
+use cli_support::text::one_line;
+
 use super::summary::{OUTCOMES, Report};
 use crate::catalog::CALM;
 use crate::judge::Outcome;
 use crate::scenario::Scenario;
-use crate::text::{duration, one_line};
+use crate::text::duration;
 use crate::verdict::Verdict;
 
 const NAME_WIDTH: usize = 19;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use cli_support::text::{count, decimal, one_line};
 use protocol::{Amount, Quantity};
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::judge::{Belief, Check};
 use crate::positions;
-use crate::text::{count, decimal, one_line};
 use crate::truth::{Order, Orders, quantity_of};
 
 /// Balances may differ by this many units of 10^-8, because bots calculate with floating-point numbers.

@@ -7,17 +7,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use bot_runner::process::Environment;
 use cli_support::open::Variables;
+use cli_support::text::one_line;
 use sdk::{Credentials, Process, Response, Rest, Signal, StartError, this_program};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::bot::Environment;
 use crate::clock::{self, Millis, now};
 use crate::options::Certify;
 use crate::scenario::rule_name;
 use crate::simulation::Stops;
-use crate::text::one_line;
 
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);

@@ -3,6 +3,7 @@
 use std::fs;
 
 use anyhow::Result;
+use cli_support::text::count;
 use tempfile::TempDir;
 
 use super::group::Length;
@@ -12,7 +13,7 @@ use crate::positions::ConditionalOrders;
 use crate::record::{Entry, Kind};
 use crate::request_kind::Requests;
 use crate::scenario::{Scenario, rule_name};
-use crate::text::{Millis, count};
+use crate::text::Millis;
 use crate::timeline;
 use crate::truth::{Order, Orders};
 use crate::variants::Controls;

@@ -1,6 +1,7 @@
 //! The actions that steps take on a futures bot's position.
 
 use anyhow::{Context, Result};
+use cli_support::text::decimal;
 use protocol::{Amount, Price, SCALE};
 use serde_json::{Value, json};
 
@@ -9,7 +10,7 @@ use super::venue::{BOT_ACCOUNTS, Contract};
 use crate::judge::{Gap, PriceMove};
 use crate::positions::{self, ONE_WAY, Position, signed_amount};
 use crate::scenario::WHOLE;
-use crate::text::{decimal, now};
+use crate::text::now;
 use crate::truth::price_of;
 
 const NO_POSITION: &str = "the bot had no position";

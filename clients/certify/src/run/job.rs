@@ -4,11 +4,12 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
+use bot_runner::problems::Problem;
+
 use super::group::{Group, Length};
 use super::timing::Timing;
 use crate::judge::Habits;
 use crate::options::Certify;
-use crate::problems::Problem;
 use crate::scenario::Scenario;
 use crate::variants::Controls;
 

@@ -26,11 +26,11 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, Result};
+use bot_runner::generated;
+use bot_runner::problems::Problem;
 
-use crate::generated;
 use crate::judge::{Habits, Outcome};
 use crate::options::{Certify, SEED_DEFAULT};
-use crate::problems::Problem;
 use crate::scenario::{Scenario, rule_name};
 use crate::variants::Controls;
 use crate::verdict::Verdict;

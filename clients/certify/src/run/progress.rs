@@ -4,8 +4,7 @@ use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
 use cli_support::progress_line::ProgressLine;
-
-use crate::text::one_line;
+use cli_support::text::one_line;
 
 const LOG_INTERVAL: Duration = Duration::from_secs(15);
 const WIDTH: usize = 76;

@@ -4,6 +4,8 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result};
+use bot_runner::process::Environment;
+use cli_support::text::decimal;
 use protocol::{Price, Quantity, SCALE};
 use serde_json::json;
 
@@ -11,12 +13,11 @@ use super::exchange::{Exchange, LANE};
 use super::market::Market;
 use super::observer::Observer;
 use super::venue;
-use crate::bot::Environment;
 use crate::judge::{Facts, MarketStep, PriceMove, Trace};
 use crate::options::Certify;
 use crate::record::Request;
 use crate::scenario::{Scenario, WHOLE, rule_name};
-use crate::text::{Millis, decimal, now};
+use crate::text::{Millis, now};
 use crate::truth::Order;
 
 /// A bot that has canceled an order this recently may be about to replace it.

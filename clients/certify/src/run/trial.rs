@@ -9,6 +9,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use bot_runner::isolation::blocked_hosts;
+use bot_runner::problems::{self, Problem};
+use bot_runner::process::BotProcess;
+use cli_support::text::one_line;
 use tempfile::TempDir;
 
 use super::belief;
@@ -19,15 +23,13 @@ use super::job::{Job, Plan, Role};
 use super::setup::Setup;
 use super::steps::Steps;
 use super::timing::{Timing, exit_time, has_order};
-use crate::bot::{BotProcess, Output};
+use crate::bot::{self, Output};
 use crate::clock;
-use crate::isolation::blocked_hosts;
 use crate::judge::{Belief, Case, Check, Outcome, TIMING_NOISE, Trace, judge};
 use crate::options::ClockChoice;
-use crate::problems::{self, Problem};
 use crate::record::Kind;
 use crate::simulation::{Simulation, Stops, Uncontrolled};
-use crate::text::{Millis, duration, now, one_line};
+use crate::text::{Millis, duration, now};
 use crate::variants::Controls;
 
 /// When a simulated exchange starts: 2025-01-06 11:59:00 UTC. The bot starts 7.3 s later.
@@ -117,7 +119,7 @@ impl<'a> Trial<'a> {
     fn start_bot(&mut self) -> Result<()> {
         let options = self.plan.options;
         let command = &options.isolation.command(&options.command, &self.setup.environment)?;
-        self.bot = Some(BotProcess::start(command, &self.setup.environment, Some(&self.output))?);
+        self.bot = Some(bot::start(command, &self.setup.environment, &self.output)?);
         Ok(())
     }
 
@@ -125,7 +127,7 @@ impl<'a> Trial<'a> {
     fn shell(&mut self, script: &str) -> Result<String> {
         let (words, output) = (["sh", "-c", script].map(OsString::from), Output::default());
         let words = self.plan.options.isolation.command(&words, &self.setup.environment)?;
-        let mut process = BotProcess::start(&words, &self.setup.environment, Some(&output))?;
+        let mut process = bot::start(&words, &self.setup.environment, &output)?;
         process.close_input();
         let end = now() + self.patience;
         let status = loop {
@@ -486,8 +488,8 @@ impl<'a> Trial<'a> {
             );
         }
         let (trace, over, output) = (self.setup.trace(), self.over(), self.output.lines());
-        if let Some(bot) = self.bot.take() {
-            bot.end(END_TIMEOUT, self.plan.stop);
+        if let Some(process) = self.bot.take() {
+            bot::end(process, END_TIMEOUT, self.plan.stop);
         }
         let Setup { observer, facts, actions, .. } = self.setup;
         Ok(FinishedRun {

@@ -8,6 +8,8 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
+use bot_runner::account::AccountFlags;
+use bot_runner::process::Environment;
 use protocol::{Amount, Price, Quantity, SCALE, hex};
 use ring::digest::{SHA256, digest};
 use ring::signature::{Ed25519KeyPair, KeyPair};
@@ -15,8 +17,6 @@ use sdk::Credentials;
 use serde_json::{Value, json};
 
 use super::exchange::Exchange;
-use crate::account::AccountFlags;
-use crate::bot::Environment;
 use crate::options::{Certify, KeyKind};
 use crate::scenario::{Scenario, WHOLE};
 use crate::truth::{price_of, quantity_of};

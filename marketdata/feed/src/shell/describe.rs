@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use cli_support::escaped::Escaped;
 use futures_util::future::join_all;
 use hyper::body::Bytes;
 use protocol::Price;
@@ -14,7 +15,6 @@ use super::options::{FeedOptions, Market};
 use super::record::RecordingLine;
 use super::rest::{BlockedHosts, RestClient};
 use crate::description::{Catalog, Description, last_price};
-use crate::escaped::Escaped;
 use crate::update::Listing;
 use crate::venue::{MetadataRequests, Venue, regional_advice};
 

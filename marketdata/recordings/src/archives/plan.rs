@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::{Result, ensure};
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::{Detail, Listing};
 use protocol::{Amount, MINUTE_NS, Price, Quantity};
 

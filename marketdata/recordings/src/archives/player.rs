@@ -6,7 +6,7 @@ use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::{Change, Detail, MarketUpdate};
 use protocol::{Price, Quantity, Side, Stamp};
 

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::sync::Arc;
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
+use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
-use feed::escaped::Escaped;
 use feed::time::SECOND_NS;
 
 use super::sequence::{CandleSequence, REPEATED};

@@ -6,7 +6,7 @@ use std::iter;
 use std::sync::Arc;
 
 use anyhow::{Result, anyhow, ensure};
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::{ContractCoverage, Listing, MARK_VALID_NS, MarketUpdate};
 use protocol::{MINUTE_NS, SECOND_NS, Stamp};
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use anyhow::{Error, Result, anyhow};
-use feed::escaped::Escaped;
+use cli_support::escaped::Escaped;
 use feed::update::{Candle, Change, Detail, Listing, MarketUpdate};
 use protocol::random::Random;
 use protocol::{MILLISECOND_NS, Price, SECOND_NS, Side, Stamp};

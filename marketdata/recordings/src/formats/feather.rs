@@ -8,9 +8,9 @@ use arrow_array::types::{self, ArrowPrimitiveType};
 use arrow_array::{Array, RecordBatch};
 use arrow_ipc::reader::FileReader;
 use arrow_schema::{ArrowError, DataType, TimeUnit};
+use cli_support::escaped::Escaped;
 use cli_support::open::InputFile;
 use csv::ByteRecord;
-use feed::escaped::Escaped;
 
 use super::guard::guarded;
 use super::records::Records;

@@ -4,9 +4,9 @@ use std::fs::File;
 
 use anyhow::{Result, anyhow, ensure};
 use bytes::Bytes;
+use cli_support::escaped::Escaped;
 use cli_support::open::InputFile;
 use csv::ByteRecord;
-use feed::escaped::Escaped;
 use parquet::basic::{ConvertedType, LogicalType, TimeUnit};
 use parquet::column::reader::{ColumnReader, ColumnReaderImpl};
 use parquet::data_type::DataType;

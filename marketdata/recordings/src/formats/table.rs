@@ -1,8 +1,8 @@
 //! The one reader of tables. It gives access to the cells of a row by their meaning, as times and numbers.
 
 use anyhow::{Context, Result, anyhow, ensure};
+use cli_support::escaped::Escaped;
 use csv::ByteRecord;
-use feed::escaped::Escaped;
 use feed::time::MILLISECOND_NS;
 
 use super::columns::Columns;

@@ -1,8 +1,8 @@
 //! Reads the files of recorded feeds, and merges their events by receive time.
 
+use cli_support::escaped::Escaped;
 use cli_support::open::{self, Stream, Truncated};
 use feed::adapter::Venue;
-use feed::escaped::Escaped;
 
 use std::collections::VecDeque;
 use std::fmt;

@@ -9,7 +9,7 @@ mod table;
 mod tests;
 
 use anyhow::Result;
-use certify::report_file::{ReportFile, ReportFormat};
+use cli_support::report_file::{ReportFile, ReportFormat};
 
 pub(crate) use summary::{Report, Timeline, milliseconds, percentile};
 pub(crate) use table::table;

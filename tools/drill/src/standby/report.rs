@@ -1,7 +1,7 @@
 //! The report of the standby drill, as text, HTML, JSON and JUnit.
 
 use anyhow::Result;
-use certify::report_file::{ReportFile, ReportFormat};
+use cli_support::report_file::{ReportFile, ReportFormat};
 use html_page::html_page;
 use serde_json::json;
 

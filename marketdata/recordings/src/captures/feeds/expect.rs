@@ -10,9 +10,9 @@ use std::io::{BufRead, BufReader, Read as _, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
+use cli_support::escaped::Escaped;
 use feed::adapter::{Depth, ParsedMessage, Quote};
 use feed::book::{Book, write_as_written};
-use feed::escaped::Escaped;
 use feed::session::Source;
 use flate2::read::MultiGzDecoder;
 use marketdata::Imbalance;

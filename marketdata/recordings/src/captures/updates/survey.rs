@@ -6,11 +6,11 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
+use cli_support::escaped::Escaped;
 use cli_support::open;
 use feed::book::Scales;
 use feed::decimal::Decimal;
 use feed::description::{Catalog, Description};
-use feed::escaped::Escaped;
 use feed::multiplier;
 use feed::update::{ContractCoverage, Listing, MARK_VALID_NS};
 use protocol::Stamp;

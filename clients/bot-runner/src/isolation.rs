@@ -10,8 +10,8 @@ use clap::{Args, value_parser};
 use cli_support::open::path_parser;
 use sdk::this_program;
 
-use crate::bot::Environment;
 use crate::problems::Problem;
+use crate::process::Environment;
 
 /// Programs that have a daemon start their command, and how to isolate a bot with each.
 const LAUNCHERS: [(&[&str], &str); 8] = [
@@ -74,7 +74,7 @@ impl Isolation {
     }
 
     /// The flags that were given with `--isolate`.
-    pub(crate) fn flags(&self) -> Vec<String> {
+    pub fn flags(&self) -> Vec<String> {
         let BotAccess { key_env, secret_env, forward, ca_bundle, extra_host } = &self.access;
         let mut flags = Vec::from_iter(key_env.iter().map(|it| format!("--key-env={it}")));
         flags.extend(secret_env.iter().map(|it| format!("--secret-env={it}")));

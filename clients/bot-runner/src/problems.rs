@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use cli_support::text::{count, one_line};
 use sdk::Rest;
 use serde::Deserialize;
 use serde_json::Value;
-
-use crate::text::{count, one_line};
 
 /// The most problems in a list.
 const LISTED_MAX: usize = 12;

@@ -2,11 +2,10 @@
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use cli_support::text::decimal;
 use protocol::instrument::AssetName;
 use protocol::text::is_name;
 use protocol::{Amount, Price, SCALE};
-
-use crate::text::decimal;
 
 /// 10 %, in units of 10^-8. Binance's highest rate is 0.1 %.
 const RATE_MAX: u32 = (SCALE / 10) as u32;
@@ -34,7 +33,7 @@ pub struct FeeRates {
 
 impl FeeRates {
     /// Returns the rates of maker and taker as decimal fractions.
-    pub(crate) fn fractions(self) -> [String; 2] {
+    pub fn fractions(self) -> [String; 2] {
         [self.maker, self.taker].map(|rate| decimal(Price(rate.into())))
     }
 }

@@ -4,12 +4,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use cli_support::rate;
+use cli_support::text::decimal;
 use protocol::Amount;
 
-use crate::text::decimal;
-
 /// The name that stands for generated prices where a recording is expected.
-pub(crate) const RECORDING: &str = "generated";
+pub const RECORDING: &str = "generated";
 
 /// In units of 10^-8.
 #[derive(Debug, Clone, Copy, Default, Args)]
