@@ -23,6 +23,7 @@ use node::seal::Sealer;
 use node::venue::VenueState;
 use node_link::{EventLog, FeedLog, NodeLink, SlotLink};
 use parking_lot::Mutex;
+use platform::thread_names;
 use protocol::command::Origin;
 use sdk::Credentials;
 use store::Lock;
@@ -171,7 +172,7 @@ impl GatewayThread {
         let gateway = Arc::downgrade(&apis.gateway);
         let queue = Arc::downgrade(&apis.gateway.views().queue);
         let view_thread = ViewThread { queue, fix: Arc::downgrade(&apis.fix) };
-        let thread = spawn("orders", move || {
+        let thread = spawn(thread_names::ORDERS, move || {
             gateway::server::run(&apis, faults, listener, fix, wake_pipe)?;
             Ok(apis)
         })?;

@@ -9,6 +9,7 @@ use engine::Engine;
 use marketdata::mirror::Speed;
 use mirror::{LiveMirrors, MirrorStatus, Mirrors, Player, RecordedFeed, has_recorded_book};
 use node::{Node, NodeHandle, RunningNode};
+use platform::thread_names;
 use protocol::event::BookChanged;
 use protocol::rules::LEADER_SLOT;
 use protocol::{Event, LevelQuantity, Side};
@@ -144,7 +145,7 @@ impl JoinedMirrors {
 
     pub(super) fn start(self, sources: &Sources) -> Result<MirrorRunner> {
         let (status, is_held) = (Arc::clone(&sources.mirror_status), sources.requested.lockstep);
-        let thread = spawn("mirror", move || {
+        let thread = spawn(thread_names::MIRROR, move || {
             let outcome = match self {
                 JoinedMirrors::Live(live, node) => {
                     let leads = || node.cluster_view().map(|view| view.status.is_leader);

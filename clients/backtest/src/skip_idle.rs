@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use crate::Problem;
 use crate::progress::notice;
 use anyhow::{Context, Result};
+use bot_runner::clock_control::{ClockControl, Uncontrolled};
 use bot_runner::process::{BotProcess, Environment};
 use gateway_core::Gateway;
 use gateway_core::wire::pacing::Pacing;
@@ -19,10 +20,10 @@ use marketdata::mirror::ClockRequest;
 use mirror::{ClockFollower, MirrorStatus};
 use platform::idle_polls::{IdlePolls, PAUSE_MAX};
 use platform::process_tree::ProcessTree;
+use platform::thread_names;
 use platform::virtual_clock::VirtualClock;
 use protocol::{MILLISECOND_NS, Stamp};
 
-const GATEWAY_THREADS: &[&str] = &["orders", "views", "writer"];
 /// How long the clock may stand before a bot counts as one that cannot be controlled.
 const VERDICT_TIME: Duration = Duration::from_secs(3);
 /// A bot that only computes may be starting or training, so it gets a notice and all of `--patience`.
@@ -30,8 +31,6 @@ const NOTICE_TIME: Duration = Duration::from_secs(10);
 /// A bot polls in place of waiting if it sends this many requests at one time, or reads its clock at this rate.
 const REQUESTS_MAX: u64 = 2_000;
 const CLOCK_READS_PER_SECOND_MAX: u64 = 200_000;
-/// How long the clock waits for another server.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// A bot without any timer or stream may be waiting for something that cannot be seen.
 const BLOCKED_TIME: Duration = Duration::from_secs(1);
 
@@ -54,14 +53,10 @@ struct Flags {
 pub struct Controller {
     gateway: Arc<Gateway>,
     player: Arc<MirrorStatus>,
-    clock: Arc<VirtualClock>,
-    tree: ProcessTree,
+    control: ClockControl,
     flags: Arc<Flags>,
     patience: Duration,
-    /// The responses of other servers that are no longer waited for.
-    abandoned_responses: i32,
     has_shown_notice: bool,
-    warnings: BTreeSet<String>,
 }
 
 /// The counts at the moment since which the clock stands.
@@ -101,52 +96,47 @@ impl Controller {
                 clock: Arc::clone(&clock),
             })
         });
-        let tree = ProcessTree::new(GATEWAY_THREADS)
+        let tree = ProcessTree::new(thread_names::GATEWAY)
             .context("--skip-idle cannot watch processes: use --speed or --lockstep")?;
-        let (flags, warnings) = Default::default();
+        let control = ClockControl::new(clock, tree);
         Ok(Controller {
             gateway,
             player,
-            clock,
-            tree,
-            flags,
+            control,
+            flags: Arc::default(),
             patience,
-            abandoned_responses: 0,
             has_shown_notice: false,
-            warnings,
         })
     }
 
     pub fn start(mut self, bot: &BotProcess) -> Result<IdleSkipper> {
-        if let Some(input) = bot.input() {
-            self.tree.add_empty_input(input)?;
-        }
-        let (flags, ids, (sender, reports)) =
-            (Arc::clone(&self.flags), (bot.id(), bot.guard_id()), channel());
+        self.control.add_bot(bot)?;
+        let flags = Arc::clone(&self.flags);
+        let leader = bot.id();
+        let (sender, reports) = channel();
         let thread = thread::Builder::new()
             .name("skip idle".to_owned())
-            .spawn(move || self.run(ids, sender))?;
+            .spawn(move || self.run(leader, sender))?;
         Ok(IdleSkipper { thread: Some(thread), flags, reports })
     }
 
-    fn run(mut self, ids: (u32, Option<u32>), sender: Sender<Report>) {
-        let problem = self.play(ids);
-        if self.clock.usage().has_alarm {
-            self.warnings
-                .insert("The bot has set an alarm signal, which stays on real time.".to_owned());
-        }
-        let _ = sender.send((problem, std::mem::take(&mut self.warnings)));
+    fn run(mut self, leader: u32, sender: Sender<Report>) {
+        let problem = self.play(leader);
+        let _ = sender.send((problem, self.control.warnings()));
         drop(sender);
         while !self.flags.is_dropped.load(Ordering::Acquire) {
             thread::sleep(PAUSE_MAX);
             if self.flags.is_market_stopped.load(Ordering::Acquire) {
-                self.clock.advance_to(self.clock.now() + PAUSE_MAX.as_nanos() as u64);
-                let _ = self.tree.is_asleep() && (self.deliver_messages() || self.expire_timer());
+                self.control
+                    .clock
+                    .advance_to(self.control.clock.now() + PAUSE_MAX.as_nanos() as u64);
+                let _ = self.control.tree.is_asleep()
+                    && (self.deliver_messages() || self.expire_timer());
             }
         }
     }
 
-    fn play(&mut self, ids: (u32, Option<u32>)) -> Option<Problem> {
+    fn play(&mut self, leader: u32) -> Option<Problem> {
         let mut standstill = self.standstill();
         let mut last_step = Instant::now();
         let mut first_try = None;
@@ -154,7 +144,7 @@ impl Controller {
         while !self.flags.is_market_stopped.load(Ordering::Acquire) {
             thread::sleep(polls.next_pause(last_step.elapsed()));
             if self.is_idle() {
-                match self.step(ids, first_try.get_or_insert_with(Instant::now).elapsed()) {
+                match self.step(leader, first_try.get_or_insert_with(Instant::now).elapsed()) {
                     Step::Done => {
                         polls.ended();
                         last_step = Instant::now();
@@ -164,7 +154,7 @@ impl Controller {
                     Step::End(problem) => return problem,
                 }
             }
-            if standstill.time != self.clock.now() {
+            if standstill.time != self.control.clock.now() {
                 standstill = self.standstill();
             } else if let Some(cause) = self.never_waits(&standstill) {
                 return Some(Problem::Uncontrolled(cause));
@@ -175,32 +165,29 @@ impl Controller {
 
     fn standstill(&self) -> Standstill {
         let (requests, clock_reads) =
-            (self.gateway.scheduler.activity.requests(), self.clock.usage().clock_reads);
-        Standstill { time: self.clock.now(), since: Instant::now(), requests, clock_reads }
+            (self.gateway.scheduler.activity.requests(), self.control.clock.usage().clock_reads);
+        Standstill { time: self.control.clock.now(), since: Instant::now(), requests, clock_reads }
     }
 
     fn is_idle(&mut self) -> bool {
         let pacer = &self.gateway.scheduler.pacer;
         pacer
             .idle_count()
-            .is_some_and(|count| self.tree.is_asleep() && pacer.idle_count() == Some(count))
+            .is_some_and(|count| self.control.tree.is_asleep() && pacer.idle_count() == Some(count))
     }
 
     /// Called while all is idle. `postponed` is how long ago this step was first tried.
-    fn step(&mut self, (leader, guard): (u32, Option<u32>), postponed: Duration) -> Step {
+    fn step(&mut self, leader: u32, postponed: Duration) -> Step {
         if self.deliver_messages() {
             return Step::Done;
-        } else if !self.tree.has_process(leader) {
+        } else if !self.control.tree.has_process(leader) {
             return Step::Postponed;
         }
-        match self.uncontrolled_part(guard) {
-            Some(cause) if postponed > VERDICT_TIME => {
-                return Step::End(Some(Problem::Uncontrolled(cause)));
-            }
-            Some(_) => return Step::Postponed,
-            None if self.awaits_other_server(postponed) => return Step::Postponed,
-            None if self.expire_timer() => return Step::Done,
-            None => {}
+        match self.control.may_move(postponed) {
+            Err(Uncontrolled(cause)) => return Step::End(Some(Problem::Uncontrolled(cause))),
+            Ok(false) => return Step::Postponed,
+            Ok(true) if self.expire_timer() => return Step::Done,
+            Ok(true) => {}
         }
         if self.player.clock().is_none_or(|it| it.next.is_none()) {
             return Step::End(
@@ -208,8 +195,12 @@ impl Controller {
                     .then_some(Problem::NeverConnected),
             );
         }
-        let deadline =
-            self.clock.timers(&self.tree).min().map(|it| it.deadline.div_ceil(MILLISECOND_NS));
+        let deadline = self
+            .control
+            .clock
+            .timers(&self.control.tree)
+            .min()
+            .map(|it| it.deadline.div_ceil(MILLISECOND_NS));
         if deadline.is_none()
             && !self.gateway.scheduler.pacer.has_queues()
             && postponed < BLOCKED_TIME
@@ -234,8 +225,13 @@ impl Controller {
     }
 
     fn expire_timer(&self) -> bool {
-        let due = self.clock.timers(&self.tree).min().filter(|it| it.deadline <= self.clock.now());
-        due.map(|it| self.clock.expire(it)).is_some()
+        let due = self
+            .control
+            .clock
+            .timers(&self.control.tree)
+            .min()
+            .filter(|it| it.deadline <= self.control.clock.now());
+        due.map(|it| self.control.clock.expire(it)).is_some()
     }
 
     fn run_market(&self, until_ms: Option<u64>) {
@@ -247,38 +243,6 @@ impl Controller {
         while response.recv_timeout(PAUSE_MAX).is_err()
             && !self.flags.is_market_stopped.load(Ordering::Acquire)
         {}
-    }
-
-    /// Returns the reason why a part of the bot would miss the time that is skipped.
-    fn uncontrolled_part(&mut self, guard: Option<u32>) -> Option<String> {
-        for process in self.clock.real_clock_processes(&mut self.tree, guard) {
-            let name = process.name;
-            if !process.is_auxiliary {
-                return Some(format!(
-                    "`{name}` is a static or Go program, or cannot load $LD_PRELOAD"
-                ));
-            }
-            self.warnings.insert(format!(
-                "`{name}` kept the real clock. That is harmless unless it times the bot's trades."
-            ));
-        }
-        self.clock
-            .usage()
-            .has_timerfd
-            .then(|| "it uses timerfd, whose timers stay on real time".to_owned())
-    }
-
-    fn awaits_other_server(&mut self, postponed: Duration) -> bool {
-        let awaited = self.clock.usage().awaited_responses;
-        if awaited > self.abandoned_responses {
-            if postponed < RESPONSE_TIMEOUT {
-                return true;
-            }
-            let text = "The clock moved on while the bot waited for another server, so another run may differ.";
-            self.warnings.insert(text.to_owned());
-        }
-        self.abandoned_responses = awaited;
-        false
     }
 
     /// Returns the reason if the bot keeps the clock from ever moving.

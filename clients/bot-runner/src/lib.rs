@@ -1,7 +1,8 @@
-//! Runs a user's bot for `exec`, `certify`, `backtest` and the drills: its account, its process, its isolation, and the
-//! list of what it asked for in vain.
+//! Runs a user's bot for `exec`, `certify`, `backtest` and the drills: its account, its process, its isolation, its
+//! simulated clock, and the list of what it asked for in vain.
 
 pub mod account;
+pub mod clock_control;
 pub mod generated;
 pub mod isolation;
 pub mod problems;

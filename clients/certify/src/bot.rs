@@ -11,7 +11,7 @@ use anyhow::Result;
 use bot_runner::process::{BotProcess, Destination, Environment};
 
 use crate::clock::{self, Clock, Millis};
-use crate::simulation::{Simulation, Stops};
+use crate::simulation::Stops;
 
 /// The newest lines of a bot's output that are kept, and the length at which a line is split.
 const LINES_MAX: usize = 500;
@@ -57,11 +57,7 @@ pub(crate) fn start(
     let output = output.clone();
     let destination = Destination::Pipe(Box::new(move |pipe| output.collect(pipe, &clock)));
     let process = BotProcess::start(words, environment, destination)?;
-    let watch = |simulation: &mut Simulation| {
-        simulation.tree.add_root(process.id());
-        process.input().map_or(Ok(()), |input| simulation.tree.add_empty_input(input))
-    };
-    clock::with_simulation(watch).transpose()?;
+    clock::with_simulation(|simulation| simulation.control.add_bot(&process)).transpose()?;
     Ok(process)
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct Clock(Option<Arc<VirtualClock>>);
 
 impl Clock {
     pub(crate) fn of_this_thread() -> Clock {
-        Clock(with_simulation(|simulation| Arc::clone(&simulation.clock)))
+        Clock(with_simulation(|simulation| Arc::clone(&simulation.control.clock)))
     }
 
     pub(crate) fn now(&self) -> Millis {
@@ -56,7 +56,7 @@ pub(crate) fn is_simulated() -> bool {
 
 /// The variables with which a process gets this clock.
 pub(crate) fn variables() -> Vec<(&'static str, String)> {
-    with_simulation(|simulation| simulation.clock.variables().to_vec()).unwrap_or_default()
+    with_simulation(|simulation| simulation.control.clock.variables().to_vec()).unwrap_or_default()
 }
 
 pub(crate) fn sleep(span: Millis) -> Result<()> {
@@ -65,7 +65,7 @@ pub(crate) fn sleep(span: Millis) -> Result<()> {
 
 pub(crate) fn sleep_with(span: Millis, stops: Stops) -> Result<()> {
     let simulate = |simulation: &mut Simulation| {
-        simulation.run_until(simulation.clock.now() + span * MILLISECOND_NS, stops)
+        simulation.run_until(simulation.control.clock.now() + span * MILLISECOND_NS, stops)
     };
     with_simulation(simulate).unwrap_or_else(|| {
         thread::sleep(Duration::from_millis(span));

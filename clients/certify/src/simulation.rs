@@ -2,16 +2,17 @@
 //! (docs/internals/decisions/skip-idle.md).
 
 use std::collections::HashMap;
-use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
+use bot_runner::clock_control::{ClockControl, Uncontrolled};
 use platform::idle_polls::{IdlePolls, PAUSE_MAX};
-use platform::process_tree::{ProcessTree, name_of};
+use platform::process_tree::name_of;
+use platform::thread_names;
 use platform::virtual_clock::{Timer, VirtualClock};
 use protocol::{MILLISECOND_NS, SECOND_NS};
 use tempfile::TempDir;
@@ -20,31 +21,14 @@ use tempfile::TempDir;
 /// once it has computed for this long. Its start may take longer.
 const CLOCK_READS_MAX: u64 = 50_000;
 const COMPUTING_MAX: Duration = Duration::from_secs(10);
-/// How long a process with the real clock may take to end or to load the library.
-const REAL_CLOCK_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long the clock waits for a server other than the exchange.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The exchange's threads whose timers clients notice: delays, timeouts, pings and the updates of a recording.
-const PUNCTUAL_THREADS: [&str; 4] = ["orders", "views", "writer", "mirror"];
-/// The timers of other threads expire only when the clock stops for another reason, and once they are this late. The
+/// Clients notice the timers of the gateway and the mirror: delays, timeouts, pings and the updates of a recording. The
+/// timers of other threads expire only when the clock stops for another reason, and once they are this late. The
 /// node's ticks end the intervals of streams.
 const NODE_DELAY_NS: u64 = 45 * MILLISECOND_NS;
 const BACKGROUND_DELAY_NS: u64 = 10 * SECOND_NS;
 /// While time is skipped, the exchange gets this long to catch up before the bot wakes.
 const CATCH_UP_NS: u64 = 200 * MILLISECOND_NS;
-
-/// The reason why a bot cannot run on simulated time.
-#[derive(Debug)]
-pub(crate) struct Uncontrolled(pub(crate) String);
-
-impl fmt::Display for Uncontrolled {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Uncontrolled {}
 
 /// For which of the exchange's timers the clock stops. It always stops for those of the bot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,8 +41,7 @@ pub(crate) enum Stops {
 }
 
 pub(crate) struct Simulation {
-    pub(crate) clock: Arc<VirtualClock>,
-    pub(crate) tree: ProcessTree,
+    pub(crate) control: ClockControl,
     pub(crate) exchange: Option<u32>,
     /// How long the bot may compute before the clock follows real time.
     pub(crate) computing_max: Duration,
@@ -68,8 +51,6 @@ pub(crate) struct Simulation {
     /// Set while some thread has not slept since.
     work: Option<Work>,
     polls: IdlePolls,
-    /// The responses of other servers that are no longer waited for.
-    abandoned_responses: i32,
     _folder: TempDir,
 }
 
@@ -90,16 +71,15 @@ impl Simulation {
         let folder =
             TempDir::with_prefix_in("clock-", parent).context("cannot make a temporary folder")?;
         let clock = VirtualClock::create(folder.path(), start_ns).map_err(uncontrolled)?;
+        let tree = clock.process_tree().map_err(uncontrolled)?;
         Ok(Simulation {
-            tree: clock.process_tree().map_err(uncontrolled)?,
-            clock: Arc::new(clock),
+            control: ClockControl::new(Arc::new(clock), tree),
             exchange: None,
             computing_max: Duration::MAX,
             stop: Arc::clone(stop),
             delays: HashMap::new(),
             work: None,
             polls: IdlePolls::default(),
-            abandoned_responses: 0,
             _folder: folder,
         })
     }
@@ -115,7 +95,7 @@ impl Simulation {
             if may_work && !self.wait_until_idle(end, stops)? {
                 return Ok(());
             }
-            let now = self.clock.now();
+            let now = self.control.clock.now();
             let (of_exchange, of_bot) = self.timers(stops);
             let mut due = of_exchange
                 .iter()
@@ -123,10 +103,10 @@ impl Simulation {
                 .peekable();
             may_work = true;
             if due.peek().is_some() {
-                due.for_each(|(timer, _)| self.clock.expire(*timer));
+                due.for_each(|(timer, _)| self.control.clock.expire(*timer));
             } else if let Some(timer) = of_bot.filter(|timer| timer.deadline <= now) {
                 // One at a time, so that the bot's threads run in the same order in each run.
-                self.clock.expire(timer);
+                self.control.clock.expire(timer);
                 if stops == Stops::None {
                     end = now;
                 }
@@ -139,7 +119,9 @@ impl Simulation {
                 if stops == Stops::None {
                     next = next.max(wakes.saturating_sub(CATCH_UP_NS));
                 }
-                self.clock.advance_to(next.min(wakes).min(end).next_multiple_of(MILLISECOND_NS));
+                self.control
+                    .clock
+                    .advance_to(next.min(wakes).min(end).next_multiple_of(MILLISECOND_NS));
                 may_work = false;
             }
         }
@@ -148,8 +130,11 @@ impl Simulation {
     /// Returns the exchange's timers, each with its delay, and the bot's first timer.
     fn timers(&mut self, stops: Stops) -> (Vec<(Timer, u64)>, Option<Timer>) {
         let exchange = self.exchange.map(u32::cast_signed);
-        let (of_exchange, of_bot): (Vec<_>, Vec<_>) =
-            self.clock.timers(&self.tree).partition(|timer| Some(timer.process) == exchange);
+        let (of_exchange, of_bot): (Vec<_>, Vec<_>) = self
+            .control
+            .clock
+            .timers(&self.control.tree)
+            .partition(|timer| Some(timer.process) == exchange);
         let with_delay = |timer: Timer| {
             let delay =
                 self.delays.entry(timer.thread).or_insert_with(|| delay_of(&name_of(timer.thread)));
@@ -160,31 +145,37 @@ impl Simulation {
 
     /// Returns false if the clock has reached `end` beside a bot that never waits.
     fn wait_until_idle(&mut self, end: u64, stops: Stops) -> Result<bool> {
-        let clock_reads = self.clock.usage().clock_reads;
+        let clock_reads = self.control.clock.usage().clock_reads;
         let began = self
             .work
             .get_or_insert(Work { began: Instant::now(), clock_reads, cpu_time: None })
             .began;
+        let mut asleep_since = None;
         loop {
             ensure!(stops == Stops::All || !self.stop.load(Ordering::Acquire), "stopped");
             let paused = Instant::now();
             thread::sleep(self.polls.next_pause(began.elapsed()));
-            if self.tree.is_asleep() {
-                if stops == Stops::All || self.may_go_on(began.elapsed())? {
+            if self.control.tree.is_asleep() {
+                let waited = asleep_since.get_or_insert_with(Instant::now).elapsed();
+                if stops == Stops::All || self.control.may_move(waited)? {
                     self.work = None;
                     self.polls.ended();
                     return Ok(true);
                 }
             } else if self.never_waits() {
                 let real = paused.elapsed().as_millis() as u64 * MILLISECOND_NS;
-                self.clock.advance_to(if stops == Stops::None {
+                self.control.clock.advance_to(if stops == Stops::None {
                     end
                 } else {
-                    self.clock.now() + real
+                    self.control.clock.now() + real
                 });
-                let now = self.clock.now();
-                let due = self.clock.timers(&self.tree).filter(|timer| timer.deadline <= now);
-                due.for_each(|timer| self.clock.expire(timer));
+                let now = self.control.clock.now();
+                let due = self
+                    .control
+                    .clock
+                    .timers(&self.control.tree)
+                    .filter(|timer| timer.deadline <= now);
+                due.for_each(|timer| self.control.clock.expire(timer));
                 if now >= end {
                     return Ok(false);
                 }
@@ -197,36 +188,17 @@ impl Simulation {
         else {
             return false;
         };
-        let cpu_time = self.tree.cpu_time();
-        self.clock.usage().clock_reads - work.clock_reads > CLOCK_READS_MAX
+        let cpu_time = self.control.tree.cpu_time();
+        self.control.clock.usage().clock_reads - work.clock_reads > CLOCK_READS_MAX
             || cpu_time.saturating_sub(*work.cpu_time.get_or_insert(cpu_time)) > self.computing_max
-    }
-
-    /// Whether the sleeping bot waits for nothing that keeps the real clock.
-    fn may_go_on(&mut self, waited: Duration) -> Result<bool> {
-        let usage = self.clock.usage();
-        if usage.has_timerfd {
-            bail!(Uncontrolled("the bot uses timerfd, whose timers stay on real time".to_owned()));
-        }
-        let processes = self.clock.real_clock_processes(&mut self.tree, None);
-        if let Some(process) = processes.iter().find(|process| !process.is_auxiliary) {
-            let cause =
-                format!("`{}` is a static or Go program, or cannot load $LD_PRELOAD", process.name);
-            ensure!(waited < REAL_CLOCK_TIMEOUT, Uncontrolled(cause));
-            return Ok(false);
-        }
-        if usage.awaited_responses > self.abandoned_responses && waited < RESPONSE_TIMEOUT {
-            return Ok(false);
-        }
-        self.abandoned_responses = usage.awaited_responses;
-        Ok(true)
     }
 }
 
 fn delay_of(thread: &str) -> u64 {
     match thread {
-        _ if PUNCTUAL_THREADS.iter().any(|name| thread.starts_with(name)) => 0,
-        "node" => NODE_DELAY_NS,
+        _ if thread_names::GATEWAY.contains(&thread) => 0,
+        thread_names::MIRROR => 0,
+        thread_names::NODE => NODE_DELAY_NS,
         _ => BACKGROUND_DELAY_NS,
     }
 }

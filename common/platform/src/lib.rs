@@ -19,6 +19,7 @@ pub mod process_tree;
 #[path = "../preload/src/shared.rs"]
 mod shared;
 mod system;
+pub mod thread_names;
 pub mod virtual_clock;
 pub mod wake;
 

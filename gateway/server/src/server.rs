@@ -22,6 +22,7 @@ use gateway_core::{Gateway, Options};
 use gateway_faults::{Faults, LaneListeners, ServeLane};
 use gateway_fix::Fix;
 use gateway_fix::metrics::Metrics;
+use platform::thread_names;
 use tokio::net::TcpListener;
 use tokio::net::unix::pipe;
 use tokio::runtime::{Builder, Runtime};
@@ -83,8 +84,11 @@ fn with_threads<T>(options: &Options, main: impl AsyncFnOnce(Threads) -> T) -> i
     };
     thread::scope(|scope| {
         let (_running, ended) = watch::channel(false);
-        let others = orders[1..].iter().map(|it| ("orders", it)).chain([("views", &views)]);
-        for (name, runtime) in others.chain(writers.iter().map(|it| ("writer", it))) {
+        let others = orders[1..]
+            .iter()
+            .map(|it| (thread_names::ORDERS, it))
+            .chain([(thread_names::VIEWS, &views)]);
+        for (name, runtime) in others.chain(writers.iter().map(|it| (thread_names::WRITER, it))) {
             let ended = stopped(ended.clone());
             thread::Builder::new()
                 .name(name.to_owned())

@@ -74,7 +74,7 @@ impl Exchange {
             command.args(["--set", &setting]);
         }
         clock::with_simulation(|simulation| {
-            command.envs([simulation.clock.own_variable()]);
+            command.envs([simulation.control.clock.own_variable()]);
             command.args(SIMULATED_SETTINGS.map(|setting| format!("--set={setting}")));
         });
         command.args(removed_fields.map(|it| format!("--set=server.removed_fields={it}")));
@@ -94,7 +94,7 @@ impl Exchange {
             .context("cannot start an exchange")?;
         clock::with_simulation(|simulation| {
             simulation.exchange = Some(process.id());
-            simulation.tree.add_root(process.id());
+            simulation.control.tree.add_root(process.id());
         });
         wait_until_ready(&mut process, stop)?;
         let variables = Variables::read(&data.join("demo.env"))?;
@@ -142,7 +142,7 @@ impl Exchange {
         let ports =
             addresses.iter().filter_map(|address| (*address)?.rsplit(':').next()?.parse().ok());
         let ports = Vec::from_iter(ports);
-        clock::with_simulation(|simulation| simulation.clock.set_exchange_ports(&ports));
+        clock::with_simulation(|simulation| simulation.control.clock.set_exchange_ports(&ports));
         clock::variables().iter().for_each(|(name, value)| environment.set(name, value));
         if let Some(ca_file) = &self.ca_file {
             environment.set("BASE_HTTPS", &http.replacen("http", "https", 1));

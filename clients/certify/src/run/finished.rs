@@ -1,5 +1,6 @@
 //! A run that has ended, and its verdict once its control runs have ended too.
 
+use std::collections::BTreeSet;
 use std::fs;
 
 use anyhow::Result;
@@ -37,6 +38,8 @@ pub(super) struct FinishedRun {
     pub(super) calm_steps: Vec<Millis>,
     /// Why the scenario's steps were not completed.
     pub(super) abandoned: Option<String>,
+    /// What the simulated clock could not control.
+    pub(super) clock_warnings: BTreeSet<String>,
     pub(super) folder: TempDir,
 }
 
@@ -162,6 +165,7 @@ impl FinishedRun {
         [format!("{requests}, {orders}, a peak request weight of {weight}")]
             .into_iter()
             .chain(rejections(record))
+            .chain(self.clock_warnings.iter().cloned())
             .collect()
     }
 }

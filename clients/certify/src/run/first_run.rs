@@ -1,6 +1,7 @@
 //! The first runs of `calm`. They find out on which clock and in which market the bot can be judged.
 
 use anyhow::Result;
+use bot_runner::clock_control::Uncontrolled;
 
 use super::finished::FinishedRun;
 use super::group::Group;
@@ -10,7 +11,6 @@ use super::progress::Progress;
 use super::timing::{Timing, exit_time, has_order, has_shown_little};
 use crate::options::ClockChoice;
 use crate::scenario::Scenario;
-use crate::simulation::Uncontrolled;
 use crate::text::duration;
 
 pub(super) struct FirstRun<'a> {

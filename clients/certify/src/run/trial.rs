@@ -9,6 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use bot_runner::clock_control::Uncontrolled;
 use bot_runner::isolation::blocked_hosts;
 use bot_runner::problems::{self, Problem};
 use bot_runner::process::BotProcess;
@@ -28,7 +29,7 @@ use crate::clock;
 use crate::judge::{Belief, Case, Check, Outcome, TIMING_NOISE, Trace, judge};
 use crate::options::ClockChoice;
 use crate::record::Kind;
-use crate::simulation::{Simulation, Stops, Uncontrolled};
+use crate::simulation::{Simulation, Stops};
 use crate::text::{Millis, duration, now};
 use crate::variants::Controls;
 
@@ -506,6 +507,8 @@ impl<'a> Trial<'a> {
             over,
             calm_steps: self.steps.calm.begun,
             abandoned: self.steps.abandoned,
+            clock_warnings: clock::with_simulation(|simulation| simulation.control.warnings())
+                .unwrap_or_default(),
             folder: self.folder,
         })
     }

@@ -6,6 +6,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Result, anyhow};
 use bus::Waker;
+use platform::thread_names;
 use replication::Durability;
 use store::{CursorKind, CursorsReader};
 
@@ -79,7 +80,7 @@ impl RunningNode {
         let snapshot_engine = SnapshotEngine::new(apply.snapshot_writer().clone());
         // A cluster member must send its messages on time, however long execution takes.
         let stages = if threads.is_fused && ingest.links().is_none() {
-            let stage = Stage::new("node", 0, threads, &waker, &requests);
+            let stage = Stage::new(thread_names::NODE, 0, threads, &waker, &requests);
             let fused = FusedStages::new(ingest, apply, stage.clone());
             // A producer never waits for a sync, and an engine that is pinned stays on its core.
             if shared.durability != Durability::Sync && threads.cores.is_empty() {

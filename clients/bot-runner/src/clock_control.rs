@@ -1,0 +1,103 @@
+//! Decides whether the simulated clock may move, and says why a bot cannot run on it
+//! (docs/internals/decisions/skip-idle.md). Each command has its own reaction, and its own way to move its exchange.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use std::{fmt, io};
+
+use platform::process_tree::ProcessTree;
+use platform::virtual_clock::VirtualClock;
+
+use crate::process::BotProcess;
+
+/// How long a part of the bot may keep the real clock, as a short program or one that has yet to load the library does.
+const REAL_CLOCK_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long the clock waits for a server other than the exchange.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The reason why a bot cannot run on simulated time.
+#[derive(Debug)]
+pub struct Uncontrolled(pub String);
+
+impl fmt::Display for Uncontrolled {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for Uncontrolled {}
+
+pub struct ClockControl {
+    pub clock: Arc<VirtualClock>,
+    /// The processes and threads that must sleep before the clock moves.
+    pub tree: ProcessTree,
+    guard: Option<u32>,
+    /// The responses of other servers that are no longer waited for.
+    abandoned_responses: i32,
+    warnings: BTreeSet<String>,
+}
+
+impl ClockControl {
+    pub fn new(clock: Arc<VirtualClock>, tree: ProcessTree) -> ClockControl {
+        ClockControl { clock, tree, guard: None, abandoned_responses: 0, warnings: BTreeSet::new() }
+    }
+
+    pub fn add_bot(&mut self, bot: &BotProcess) -> io::Result<()> {
+        self.tree.add_root(bot.id());
+        self.guard = bot.guard_id();
+        bot.input().map_or(Ok(()), |input| self.tree.add_empty_input(input))
+    }
+
+    /// Whether the bot waits for nothing that keeps the real clock. Call it when the tree was found asleep, and again
+    /// until it says so. `waited` is the real time since the first call.
+    pub fn may_move(&mut self, waited: Duration) -> Result<bool, Uncontrolled> {
+        match self.real_clock_part() {
+            Some(cause) if waited > REAL_CLOCK_TIMEOUT => Err(Uncontrolled(cause)),
+            Some(_) => Ok(false),
+            None => Ok(!self.awaits_other_server(waited)),
+        }
+    }
+
+    /// What may make the result wrong, or make it differ between runs.
+    pub fn warnings(&self) -> BTreeSet<String> {
+        let mut warnings = self.warnings.clone();
+        if self.clock.usage().has_alarm {
+            warnings
+                .insert("The bot has set an alarm signal, which stays on real time.".to_owned());
+        }
+        warnings
+    }
+
+    /// Describes a part of the bot that would miss the time that is skipped.
+    fn real_clock_part(&mut self) -> Option<String> {
+        for process in self.clock.real_clock_processes(&mut self.tree, self.guard) {
+            let name = process.name;
+            if !process.is_auxiliary {
+                return Some(format!(
+                    "`{name}` is a static or Go program, or cannot load $LD_PRELOAD"
+                ));
+            }
+            self.warnings.insert(format!(
+                "`{name}` kept the real clock. That is harmless unless it times the bot's trades."
+            ));
+        }
+        if self.clock.usage().has_timerfd {
+            return Some("it uses timerfd, whose timers stay on real time".to_owned());
+        }
+        None
+    }
+
+    fn awaits_other_server(&mut self, waited: Duration) -> bool {
+        let awaited = self.clock.usage().awaited_responses;
+        if awaited > self.abandoned_responses {
+            if waited < RESPONSE_TIMEOUT {
+                return true;
+            }
+            let text = "The clock moved on while the bot waited for another server, so another run may differ.";
+            self.warnings.insert(text.to_owned());
+        }
+        self.abandoned_responses = awaited;
+        false
+    }
+}
