@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
-use platform::process_tree::ProcessTree;
+use platform::process_tree::{ProcessTree, UnseenWait};
 use platform::virtual_clock::VirtualClock;
 
 use crate::process::BotProcess;
@@ -85,7 +85,8 @@ impl ClockControl {
         if self.clock.usage().has_timerfd {
             return Some("it uses timerfd, whose timers stay on real time".to_owned());
         }
-        None
+        let UnseenWait { name, call } = self.clock.unseen_wait(&mut self.tree)?;
+        Some(format!("`{name}` uses {call} without the C library, so its timers stay on real time"))
     }
 
     fn awaits_other_server(&mut self, waited: Duration) -> bool {

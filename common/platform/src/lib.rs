@@ -16,6 +16,7 @@ pub mod nss;
 pub mod own_clock;
 pub mod process;
 pub mod process_tree;
+mod real_timeouts;
 #[path = "../preload/src/shared.rs"]
 mod shared;
 mod system;

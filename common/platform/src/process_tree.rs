@@ -6,9 +6,10 @@ use std::io::{self, Read};
 use std::os::fd::AsFd;
 use std::os::unix::fs::{FileExt, FileTypeExt, MetadataExt};
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::linux::{adopt_orphans, cpu_time_of};
+use crate::real_timeouts;
 
 /// Positions among the fields of `stat` that follow the name.
 const STATE: usize = 0;
@@ -20,6 +21,8 @@ const BACKLOG: usize = 11;
 /// The type and the owner of the ELF note that Go's linker puts near the beginning of a program.
 const GO_NOTE: &[u8] = b"\x04\0\0\0Go\0\0";
 const PROGRAM_HEAD_BYTES: u64 = 16 * 1024;
+/// Listing the descriptors costs as much as several steps of the clock.
+const DESCRIPTORS_INTERVAL: Duration = Duration::from_millis(20);
 
 pub struct ProcessTree {
     own_id: i32,
@@ -46,6 +49,8 @@ struct Thread {
     id: i32,
     process: i32,
     stat: File,
+    /// It shows the system call in which the thread sleeps. `None` if the kernel does not tell.
+    call: Option<File>,
 }
 
 #[derive(Default)]
@@ -54,7 +59,25 @@ struct Process {
     /// Addresses that change when it runs another program.
     layout: [Option<u64>; 2],
     /// `None` until its current program has been examined.
-    has_real_clock: Option<bool>,
+    clock: Option<ClockUse>,
+    descriptors_listed: Option<Instant>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ClockUse {
+    /// It has the library.
+    Preloaded,
+    Real,
+    /// It is no part of the bot.
+    Exempt,
+}
+
+/// A wait on the real clock, in a process that has the library.
+pub struct UnseenWait {
+    /// The name of the process.
+    pub name: String,
+    /// The system call, or `timerfd`.
+    pub call: &'static str,
 }
 
 /// A process whose clock cannot be replaced.
@@ -145,7 +168,8 @@ impl ProcessTree {
         if let Some(process) = self.processes.get_mut(&process) {
             let layout = [CODE_END, STACK_START].map(|it| field(stat, it));
             if std::mem::replace(&mut process.layout, layout) != layout {
-                process.has_real_clock = None;
+                process.clock = None;
+                process.descriptors_listed = None;
             }
         }
         state == 'S'
@@ -175,7 +199,8 @@ impl ProcessTree {
                 let is_named = |name: &str| self.own_threads.iter().any(|it| name.starts_with(it));
                 let is_watched = process != self.own_id || is_named(&name_of(id));
                 if is_watched && live_state(read(&stat, &mut self.buffer)).is_some() {
-                    self.threads.push(Thread { id, process, stat });
+                    let call = File::open(format!("/proc/{process}/task/{id}/syscall")).ok();
+                    self.threads.push(Thread { id, process, stat, call });
                 }
             }
         }
@@ -209,11 +234,13 @@ impl ProcessTree {
         except: Option<u32>,
     ) -> Vec<RealClockProcess> {
         for (id, process) in &mut self.processes {
-            process.has_real_clock.get_or_insert_with(|| {
-                Some(id.cast_unsigned()) != except && has_real_clock(*id, clock).unwrap_or(true)
-            });
+            if Some(id.cast_unsigned()) == except {
+                process.clock = Some(ClockUse::Exempt);
+            }
+            process.clock.get_or_insert_with(|| clock_use(*id, clock).unwrap_or(ClockUse::Real));
         }
-        let found = self.processes.iter().filter(|it| it.1.has_real_clock == Some(true));
+        let found =
+            self.processes.iter().filter(|(_, process)| process.clock == Some(ClockUse::Real));
         Vec::from_iter(found.map(|(&id, _)| {
             let is_from_process = |input: fs::Metadata| {
                 let kind = input.file_type();
@@ -224,21 +251,49 @@ impl ProcessTree {
             RealClockProcess { name: name_of(id), is_auxiliary }
         }))
     }
+
+    /// Examines the processes that the last call of `real_clock_processes` has found to have the library. The threads in
+    /// `with_timer` are known to wait on the virtual clock.
+    pub(crate) fn unseen_wait(&mut self, with_timer: &[i32]) -> Option<UnseenWait> {
+        for (&id, process) in &mut self.processes {
+            if process.clock != Some(ClockUse::Preloaded) {
+                continue;
+            }
+            if process.descriptors_listed.is_none_or(|time| time.elapsed() > DESCRIPTORS_INTERVAL) {
+                if real_timeouts::has_timerfd(id) {
+                    return Some(UnseenWait { name: name_of(id), call: "timerfd" });
+                }
+                process.descriptors_listed = Some(Instant::now());
+            }
+            let threads = self
+                .threads
+                .iter()
+                .filter(|thread| thread.process == id && !with_timer.contains(&thread.id));
+            for file in threads.filter_map(|thread| thread.call.as_ref()) {
+                if let Some(call) = real_timeouts::in_system_call(id, read(file, &mut self.buffer))
+                {
+                    return Some(UnseenWait { name: name_of(id), call });
+                }
+            }
+        }
+        None
+    }
 }
 
-fn has_real_clock(process: i32, clock: &Path) -> io::Result<bool> {
+fn clock_use(process: i32, clock: &Path) -> io::Result<ClockUse> {
     let (program, mut head) = (format!("/proc/{process}/exe"), Vec::new());
     if fs::read_link(&program)? == std::env::current_exe()? {
-        return Ok(false);
+        return Ok(ClockUse::Exempt);
     }
     let contains = |all: &[u8], part: &[u8]| all.windows(part.len()).any(|it| it == part);
     File::open(program)?.take(PROGRAM_HEAD_BYTES).read_to_end(&mut head)?;
     // Go may load the library, but makes its own system calls.
-    Ok(contains(&head, GO_NOTE)
-        || !contains(
+    let is_preloaded = !contains(&head, GO_NOTE)
+        && contains(
             &fs::read(format!("/proc/{process}/maps"))?,
             clock.as_os_str().as_encoded_bytes(),
-        ))
+        );
+    Ok(if is_preloaded { ClockUse::Preloaded } else { ClockUse::Real })
 }
 
 /// Reads a file of `/proc` anew. Of `stat` it returns what follows the name, which may have any bytes.

@@ -11,7 +11,7 @@ use std::{env, io};
 use memmap2::MmapRaw;
 
 use crate::linux::signal_thread;
-use crate::process_tree::{ProcessTree, RealClockProcess};
+use crate::process_tree::{ProcessTree, RealClockProcess, UnseenWait};
 use crate::shared::{FAR_FUTURE_S, SharedClock, VARIABLE, WAKE_SIGNAL};
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
@@ -132,6 +132,12 @@ impl VirtualClock {
         except: Option<u32>,
     ) -> Vec<RealClockProcess> {
         tree.real_clock_processes(&self.file, except)
+    }
+
+    /// Returns a wait in a sleeping tree that this clock cannot end. Call [`VirtualClock::real_clock_processes`] first.
+    pub fn unseen_wait(&self, tree: &mut ProcessTree) -> Option<UnseenWait> {
+        let used = self.shared().timers.iter().take(self.shared().timers_used.load(SeqCst));
+        tree.unseen_wait(&Vec::from_iter(used.map(|timer| timer.thread.load(SeqCst))))
     }
 
     /// Returns the timers of a sleeping tree, and frees those of threads that were killed.
