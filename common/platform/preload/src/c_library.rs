@@ -22,6 +22,8 @@ unsafe extern "C" {
     pub(crate) fn errno() -> *mut i32;
     pub(crate) fn getenv(name: *const c_char) -> *const c_char;
     pub(crate) fn gettid() -> i32;
+    pub(crate) fn pthread_self() -> usize;
+    pub(crate) fn usleep(microseconds: u32) -> i32;
     pub(crate) fn open(path: *const c_char, flags: i32, ...) -> i32;
     pub(crate) fn mmap(
         at: Pointer,

@@ -6,6 +6,7 @@ use core::sync::atomic::Ordering::{Relaxed, SeqCst};
 
 use crate::c_library::*;
 use crate::shared::{SharedClock, VARIABLE, WAKE_SIGNAL};
+use crate::spinning;
 
 pub(crate) const SECOND: i64 = 1_000_000_000;
 pub(crate) const REALTIME: i32 = 0;
@@ -53,6 +54,7 @@ pub(crate) const fn timespec(nanoseconds: i64) -> Timespec {
 
 unsafe fn read(clock: i32) -> Timespec {
     shared().reads.fetch_add(1, Relaxed);
+    spinning::count_read(now());
     timespec(now() - epoch(clock))
 }
 

@@ -11,4 +11,5 @@ mod c_library;
 mod clocks;
 mod shared;
 mod sockets;
+mod spinning;
 mod timeouts;

@@ -6,6 +6,7 @@ use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
 use crate::clocks::shared;
+use crate::spinning;
 
 const UNTRACKED: u8 = 0;
 const QUIET: u8 = 1;
@@ -125,6 +126,7 @@ macro_rules! track {
     ($($direction:ident $name:ident($($argument:ident: $type:ty),*);)*) => {$(
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name(file: i32, data: Pointer, $($argument: $type),*) -> isize {
+            spinning::end_streak();
             $direction(file, || real!($name(file, data, $($argument),*)))
         }
     )*};
