@@ -5,7 +5,7 @@ use std::fmt;
 
 use cli_support::text::{count, one_line};
 use sdk::Rest;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The most problems in a list.
@@ -13,7 +13,7 @@ const LISTED_MAX: usize = 12;
 const OTHER_STREAMS: &str = ", nor can others like it";
 const LINE_LENGTH_MAX: usize = 400;
 
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
     pub kind: String,
     /// What happened. It identifies the problem.

@@ -76,13 +76,15 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
             let scenario =
                 position(&verdict.scenario).map(|at| &scenarios[at]).context("a scenario")?;
             verdict.again = options.repeating(scenario, verdict.seed);
+            verdict.other_runs.iter_mut().for_each(|run| run.seed = verdict.seed);
             write!(out, "{}", terminal::verdict(&report, &verdict))?;
             report.verdicts.push(verdict);
             Ok(out.flush()?)
         },
     );
     // The list often says why the bot could not be run.
-    write!(out, "{}", problems::text(&problems.into_inner().unwrap_or_default()))?;
+    report.problems = problems.into_inner().unwrap_or_default();
+    write!(out, "{}", problems::text(&report.problems))?;
     ran?;
     report.duration = text::now().saturating_sub(began);
     report.verdicts.sort_by_key(|it| (position(&it.scenario), it.seed));

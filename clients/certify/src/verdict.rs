@@ -11,6 +11,8 @@ use crate::scenario::Scenario;
 use crate::text::Millis;
 use crate::timeline::Row;
 
+const OTHER_RUN: &str = "in another run: ";
+
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Verdict {
     pub(crate) scenario: String,
@@ -37,6 +39,8 @@ pub(crate) struct Verdict {
     pub(crate) kind: Option<RequestKind>,
     /// For each kind that the scenario applies to, the result of its runs. `None` if the bot does not use it.
     pub(crate) kinds: BTreeMap<RequestKind, Option<Finding>>,
+    /// The scenario's further runs that have failed or are unclear.
+    pub(crate) other_runs: Vec<Verdict>,
 }
 
 impl Verdict {
@@ -66,8 +70,43 @@ impl Verdict {
         };
         let kinds = scenario.kinds.iter().map(|&kind| (kind, result(kind))).collect();
         let is_broken = runs.iter().any(|it| it.is_broken);
-        let worst = runs.into_iter().next().unwrap_or_default();
-        Verdict { kinds, is_broken: is_broken && worst.outcome != Outcome::Failed, ..worst }
+        let mut runs = runs.into_iter();
+        let mut worst = runs.next().unwrap_or_default();
+        let other_runs = Vec::from_iter(runs.filter(|run| run.outcome >= Outcome::Unclear));
+        other_runs.iter().for_each(|run| worst.take_worse_findings(run));
+        let is_broken = is_broken && worst.outcome != Outcome::Failed;
+        Verdict { kinds, other_runs, is_broken, ..worst }
+    }
+
+    /// A check must not appear as passed if another run of the scenario has not passed it.
+    fn take_worse_findings(&mut self, run: &Verdict) {
+        for (check, other) in
+            run.findings.iter().filter(|(_, other)| other.outcome >= Outcome::Unclear)
+        {
+            let finding = other.outcome.because(format!("{OTHER_RUN}{}", other.evidence));
+            match self.findings.iter_mut().find(|(own, _)| own == check) {
+                Some((_, own)) if own.outcome < other.outcome => *own = finding,
+                Some(_) => {}
+                None => self.findings.push((*check, finding)),
+            }
+        }
+    }
+
+    /// One line for each mistake or doubt of all its runs, apart from the headline.
+    pub(crate) fn further_evidence(&self) -> Vec<String> {
+        let mut lines = vec![self.headline()];
+        for run in [self].into_iter().chain(&self.other_runs) {
+            let failed =
+                run.findings.iter().filter(|(_, finding)| finding.outcome == Outcome::Failed);
+            let failed = failed
+                .map(|(_, finding)| finding.evidence.trim_start_matches(OTHER_RUN).to_owned());
+            for line in [run.headline()].into_iter().chain(failed) {
+                if lines.iter().all(|shown| !shown.ends_with(&line) && !line.ends_with(shown)) {
+                    lines.push(line);
+                }
+            }
+        }
+        lines.split_off(1)
     }
 
     /// The evidence, with the kind of request that a mistake is about.
@@ -210,6 +249,21 @@ mod tests {
             let verdict = verdict("x", findings, abandoned, gap);
             assert_eq!(verdict.outcome, outcome, "{findings:?} {abandoned:?} {gap:?}");
         }
+    }
+
+    #[test]
+    fn each_failure_of_each_run_is_kept() {
+        let scenario =
+            Scenario::parse("x", "about = \"\"\nchecks = [\"twice\"]\n[[step]]").unwrap();
+        let runs = [[Passed, Failed], [Passed, Passed], [Failed, Passed]]
+            .map(|found| verdict("x", found, None, None));
+        let merged = Verdict::merged(runs.to_vec(), &scenario, &BTreeSet::new());
+        assert_eq!(
+            (merged.headline(), merged.further_evidence()),
+            ("b".to_owned(), vec!["a".to_owned()])
+        );
+        assert!(merged.findings.iter().all(|(_, finding)| finding.outcome == Failed));
+        assert_eq!(merged.other_runs.len(), 1);
     }
 
     #[test]

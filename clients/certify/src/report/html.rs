@@ -5,6 +5,7 @@ use crate::judge::Outcome;
 use crate::text::{Millis, duration};
 use crate::timeline::Row;
 use crate::verdict::{Status, Verdict};
+use bot_runner::problems;
 use html_page::{escaped, html_page};
 
 const STYLE: &str = include_str!("page.css");
@@ -37,6 +38,11 @@ pub(super) fn page(report: &Report) -> String {
     verdicts.sort_by_key(|it| std::cmp::Reverse(it.outcome));
     for (index, verdict) in verdicts.into_iter().enumerate() {
         body += &scenario(report, verdict, index == 0 && verdict.outcome >= Outcome::Unclear);
+    }
+    if !report.problems.is_empty() {
+        let lines = problems::lines(&report.problems);
+        let items = String::from_iter(lines.iter().map(|line| format!("<li>{}", escaped(line))));
+        body += &format!("<h2>What the bot asked for in vain</h2>\n<ul>{items}</ul>\n");
     }
     html_page(title, STYLE, &body)
 }
@@ -107,7 +113,7 @@ fn scenario(report: &Report, verdict: &Verdict, is_open: bool) -> String {
     });
     format!(
         "<details class=\"scenario\"{}><summary>{}<b>{}</b><span>{}</span></summary>\n\
-         <div><dl class=\"facts\">{}</dl>\n<ul class=\"checks\">{}</ul>\n{}{}</div></details>\n",
+         <div><dl class=\"facts\">{}</dl>\n<ul class=\"checks\">{}</ul>\n{}{}{}</div></details>\n",
         if is_open { " open" } else { "" },
         state(verdict.outcome),
         escaped(&report.name(verdict)),
@@ -115,7 +121,8 @@ fn scenario(report: &Report, verdict: &Verdict, is_open: bool) -> String {
         facts.collect::<String>(),
         checks.collect::<String>(),
         timeline(&verdict.timeline),
-        output(verdict)
+        output(verdict),
+        String::from_iter(verdict.other_runs.iter().map(|run| scenario(report, run, false)))
     )
 }
 

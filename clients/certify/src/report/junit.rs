@@ -37,10 +37,12 @@ fn is_failure(report: &Report, verdict: &Verdict) -> bool {
 fn case(report: &Report, verdict: &Verdict) -> String {
     let message = escaped(&format!("{}: {}", verdict.outcome.name(), verdict.headline()));
     let again = escaped(&verdict.again);
+    let further =
+        String::from_iter(verdict.further_evidence().iter().map(|line| escaped(line) + "\n"));
     let result = match verdict.outcome {
         Outcome::Passed => String::new(),
         _ if is_failure(report, verdict) => {
-            format!("    <failure message=\"{message}\">again: {again}</failure>\n")
+            format!("    <failure message=\"{message}\">{further}again: {again}</failure>\n")
         }
         _ if verdict.is_broken => {
             format!("    <error message=\"{message}\">again: {again}</error>\n")

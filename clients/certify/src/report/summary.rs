@@ -1,5 +1,6 @@
 //! All verdicts of a run.
 
+use bot_runner::problems::Problem;
 use cli_support::text::count;
 
 use crate::judge::Outcome;
@@ -27,6 +28,8 @@ pub(crate) struct Report {
     /// An unclear scenario fails the run.
     pub(crate) is_strict: bool,
     pub(crate) duration: Millis,
+    /// What the bot asked for in vain.
+    pub(crate) problems: Vec<Problem>,
 }
 
 impl Report {

@@ -24,18 +24,14 @@ pub(crate) fn list(scenarios: &[Scenario]) -> String {
 /// The verdict in one line. Details follow for a mistake, and for `calm`.
 pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
     let mut lines = vec![verdict.headline()];
-    let checks = verdict.findings.iter().map(|it| &it.1).filter(|it| it.outcome == Outcome::Failed);
-    lines.extend(checks.map(|it| it.evidence.clone()).filter(|it| *it != verdict.evidence));
-    for (kind, finding) in verdict.kinds.iter().filter(|it| Some(*it.0) != verdict.kind) {
-        let finding = finding.iter().filter(|it| it.outcome >= Outcome::Unclear);
-        lines.extend(finding.map(|it| format!("{}: {}", kind.name(), it.evidence)));
-    }
+    lines.extend(verdict.further_evidence());
     if verdict.scenario == CALM {
         lines.extend(verdict.notes.iter().cloned());
     }
     if verdict.outcome >= Outcome::Unclear {
         lines.push(format!("again: {}", verdict.again));
-        lines.extend(verdict.folder.iter().map(|it| format!("kept: {}", it.display())));
+        let folders = [verdict].into_iter().chain(&verdict.other_runs).flat_map(|run| &run.folder);
+        lines.extend(folders.map(|folder| format!("kept: {}", folder.display())));
     }
     let width = name_width(report);
     let mut start =
