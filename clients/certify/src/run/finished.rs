@@ -38,8 +38,8 @@ pub(super) struct FinishedRun {
     pub(super) calm_steps: Vec<Millis>,
     /// Why the scenario's steps were not completed.
     pub(super) abandoned: Option<String>,
-    /// What the simulated clock could not control.
-    pub(super) clock_warnings: BTreeSet<String>,
+    /// What limits the worth of its result.
+    pub(super) warnings: BTreeSet<String>,
     pub(super) folder: TempDir,
 }
 
@@ -165,7 +165,7 @@ impl FinishedRun {
         [format!("{requests}, {orders}, a peak request weight of {weight}")]
             .into_iter()
             .chain(rejections(record))
-            .chain(self.clock_warnings.iter().cloned())
+            .chain(self.warnings.iter().cloned())
             .collect()
     }
 }

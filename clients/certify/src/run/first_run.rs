@@ -18,6 +18,13 @@ pub(super) struct FirstRun<'a> {
     pub(super) run: FinishedRun,
 }
 
+impl<'a> FirstRun<'a> {
+    fn after(search: &FinishedRun, plan: Plan<'a>, mut run: FinishedRun) -> FirstRun<'a> {
+        run.warnings.extend(search.warnings.iter().cloned());
+        FirstRun { plan, run }
+    }
+}
+
 /// Returns the run of `calm` that is judged, and the plan for the other scenarios. `None` after a stop.
 pub(super) fn run<'a>(
     mut plan: Plan<'a>,
@@ -57,9 +64,9 @@ fn run_simulated<'a>(
     }
     let Some(search) = run_calm(plan.searching(), calm, progress)? else { return Ok(None) };
     if exit_time(&search.record).is_none()
-        && let Some(run) = standing.take_if(|run| has_order(&run.record))
+        && let Some(run) = standing.take_if(|run| has_order(&run.record) && run.abandoned.is_none())
     {
-        return Ok(Some(FirstRun { plan, run }));
+        return Ok(Some(FirstRun::after(&search, plan, run)));
     }
     let Some(timing) = Timing::after_search(&search.record, search.started, plan.options) else {
         let run = match standing {
@@ -76,7 +83,7 @@ fn run_simulated<'a>(
         "each scenario plays {} of the market",
         duration(timing.step_timeout(plan.options))
     ));
-    Ok(run_calm(plan, calm, progress)?.map(|run| FirstRun { plan, run }))
+    Ok(run_calm(plan, calm, progress)?.map(|run| FirstRun::after(&search, plan, run)))
 }
 
 fn run_calm(

@@ -1,5 +1,6 @@
 //! One run of one scenario, from the start of its exchange to the end of its bot.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
 use std::path::PathBuf;
@@ -78,6 +79,7 @@ pub(super) struct Trial<'a> {
     decided: Option<Millis>,
     /// The real time of the bot's first request.
     connected: Option<Instant>,
+    warnings: BTreeSet<String>,
 }
 
 impl<'a> Trial<'a> {
@@ -103,6 +105,7 @@ impl<'a> Trial<'a> {
             next_judgment: 0,
             decided: None,
             connected: None,
+            warnings: BTreeSet::new(),
         };
         if let Some(script) = &options.before {
             trial.shell(script).context("--before failed")?;
@@ -246,6 +249,12 @@ impl<'a> Trial<'a> {
                         "the bot placed no order in {time} of a moving market; more {more} gives it longer"
                     );
                     self.steps.abandoned = Some(reason);
+                } else if is_late && elapsed < options.market_time {
+                    self.warnings.insert(format!(
+                        "The search for the bot's exit was cut short after {} of the market, so no fault meets that. \
+                         More --patience gives it longer.",
+                        duration(elapsed)
+                    ));
                 }
                 Ok(is_over)
             }
@@ -492,6 +501,7 @@ impl<'a> Trial<'a> {
         if let Some(process) = self.bot.take() {
             bot::end(process, END_TIMEOUT, self.plan.stop);
         }
+        clock::with_simulation(|simulation| self.warnings.extend(simulation.control.warnings()));
         let Setup { observer, facts, actions, .. } = self.setup;
         Ok(FinishedRun {
             record: observer.record,
@@ -507,8 +517,7 @@ impl<'a> Trial<'a> {
             over,
             calm_steps: self.steps.calm.begun,
             abandoned: self.steps.abandoned,
-            clock_warnings: clock::with_simulation(|simulation| simulation.control.warnings())
-                .unwrap_or_default(),
+            warnings: self.warnings,
             folder: self.folder,
         })
     }
