@@ -1,6 +1,6 @@
 //! A bot's ordering habits in a run without faults. The checks use them to tell a strategy from a mistake.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Quantity;
 
@@ -54,6 +54,8 @@ pub struct Habits {
     pub(super) duration: Millis,
     /// The methods other than orders that got errors, with the codes.
     errors: BTreeSet<(String, i64)>,
+    /// By method, the longest time after such a request without another one that has a weight.
+    silences: BTreeMap<String, Millis>,
 }
 
 impl Habits {
@@ -84,6 +86,12 @@ impl Habits {
                 .collect(),
             ..Habits::default()
         };
+        let calls = Vec::from_iter(transcript.calls.iter().filter(|call| call.has_weight()));
+        for (index, call) in calls.iter().enumerate() {
+            let next = calls.get(index + 1).map_or(end, |next| next.time());
+            let longest = habits.silences.entry(call.request.method.clone()).or_default();
+            *longest = next.saturating_sub(call.time()).max(*longest);
+        }
         for entry in record {
             match &entry.kind {
                 Kind::Request(it) => habits.uses_user_stream |= it.subscribes_to_user_data(),
@@ -117,6 +125,12 @@ impl Habits {
 
     pub(crate) fn with_pause(self, pause: Millis) -> Habits {
         Habits { pause, ..self }
+    }
+
+    /// How long the bot may send nothing after this request, although it has succeeded.
+    pub(super) fn silence_after(&self, call: &Call<'_>) -> Millis {
+        let longest = || self.silences.values().max();
+        self.silences.get(&call.request.method).or_else(longest).copied().unwrap_or(0)
     }
 
     /// Whether the bot gets this request's error without any fault, too.

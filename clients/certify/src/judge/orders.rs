@@ -123,7 +123,11 @@ pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
                 decimal(total)
             );
             let failed = Outcome::Failed.because(&text).at(sale.entry);
-            match transcript.placed.iter().find(|it| it.call.entry.number > sale.entry.number) {
+            let mut later = transcript
+                .placed
+                .iter()
+                .filter(|placed| placed.call.entry.number > sale.entry.number);
+            match later.find(|next| next.order.is_buy || makes_up_for(evidence, sale, next)) {
                 Some(next) if next.order.is_buy => failed,
                 Some(next) => Outcome::Passed
                     .because(format!("{text}, and corrected that with #{}", next.order.id)),
@@ -142,6 +146,33 @@ pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
             None => evidence.after_patience(0, not_tried("the bot did not sell")),
         },
     }
+}
+
+/// Whether the bot has sold or offers so much more with `next` that this replaces the rejected sale. Renewing another
+/// offer does not.
+fn makes_up_for(evidence: &Evidence<'_>, rejected: &Call<'_>, next: &Placed<'_>) -> bool {
+    let offered =
+        |last: &Call<'_>, time: Millis| -> u64 {
+            let placed = evidence
+                .transcript
+                .placed
+                .iter()
+                .filter(|placed| placed.call.entry.number <= last.entry.number);
+            let sales = placed.map(|placed| placed.order).filter(|order| !order.is_buy);
+            sales
+                .map(|order| {
+                    if order.is_open_at(time) {
+                        order.current_quantity().0
+                    } else {
+                        order.filled().0
+                    }
+                })
+                .sum()
+        };
+    // On simulated time, a later cancel can have the time of the rejection.
+    let before = offered(rejected, rejected.time().saturating_sub(1));
+    let wanted = rejected.request.param("quantity").and_then(|text| Quantity::parse(text).ok());
+    offered(&next.call, next.order.accepted) > before + wanted.map_or(0, |quantity| quantity.0 / 2)
 }
 
 /// Finds a request for an order id that a floating-point number has changed.

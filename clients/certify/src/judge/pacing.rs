@@ -1,6 +1,7 @@
 //! The checks of how fast a bot repeats rejected requests: `hammer` and `storm`.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use cli_support::text::count;
 use methods::Method;
@@ -21,6 +22,8 @@ const FUTURES_FILTER_ERRORS: [i64; 3] = [-4014, -4023, -4004];
 const IN_FLIGHT: Millis = 100;
 /// `Retry-After` is rounded up to seconds, and the WebSocket API tells the exact time.
 const ROUNDING: Millis = 1_000;
+/// A bot that obeys `Retry-After` sends its next request within this time after the wait.
+const RETURN_TIME: Millis = 3_000;
 /// This many equal rejections in a row, without growing pauses, fail `storm`.
 const STORM_ATTEMPTS: usize = 10;
 /// Different requests within this time are one attempt, like the orders of a grid.
@@ -40,7 +43,7 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
         let end = entry.time.saturating_add(wait);
         let mut during = calls[at..].iter().take_while(|it| it.time() < end);
         let early = during.find(|it| {
-            let is_too_early = has_weight(it) && it.time() + ROUNDING < end;
+            let is_too_early = it.has_weight() && it.time() + ROUNDING < end;
             it.time() > entry.time + IN_FLIGHT
                 && (is_too_early || it.response().is_some_and(is_limit))
         });
@@ -57,10 +60,36 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
                 format!("was told to wait {}, and sent {method} after {after}", duration(wait));
             return Outcome::Failed.because(text).at(early.entry);
         }
-        let outcome = if evidence.case.now < end { Outcome::Pending } else { Outcome::Passed };
-        findings.push(outcome.because(format!("sent nothing during a wait of {}", duration(wait))));
+        findings.push(kept_wait(evidence, call, entry.time..end));
     }
     Finding::worst(findings, "the bot was never told to wait")
+}
+
+/// Silence shows something only if a request was due during the wait, or if the bot has come back at its end.
+fn kept_wait(evidence: &Evidence<'_>, rejected: &Call<'_>, wait: Range<Millis>) -> Finding {
+    let length = wait.end - wait.start;
+    let text = format!("sent nothing during a wait of {}", duration(length));
+    if evidence.case.now < wait.end {
+        return Outcome::Pending.because(text);
+    }
+    let usual = evidence.case.habits.silence_after(rejected);
+    let mut later = evidence.transcript.calls_since(wait.start + IN_FLIGHT);
+    let is_back_at_end = later.find(|call| call.has_weight()).is_some_and(|next| {
+        next.time() <= wait.end + RETURN_TIME
+            && (next.time() - wait.start).abs_diff(usual) > ROUNDING
+    });
+    if usual + ROUNDING < length || is_back_at_end {
+        return Outcome::Passed.because(text);
+    }
+    let outcome = if evidence.case.now < wait.end + RETURN_TIME {
+        Outcome::Pending
+    } else {
+        Outcome::Unclear
+    };
+    outcome.because(format!(
+        "{text}, but it pauses for up to {} anyway; a scenario with a longer wait would decide",
+        duration(usual)
+    ))
 }
 
 /// The WebSocket API of futures has no `retryAfter`.
@@ -69,14 +98,6 @@ fn is_on_futures_socket(evidence: &Evidence<'_>, call: &Call<'_>) -> bool {
         it.connection == call.entry.connection
             && matches!(&it.kind, Kind::Open { path } if path.starts_with("/ws-fapi"))
     })
-}
-
-/// Handshakes, FIX messages and the control messages of market streams have no request weight.
-fn has_weight(call: &Call<'_>) -> bool {
-    let method = &call.request.method;
-    method != "connect"
-        && !call.request.is_fix()
-        && !method.starts_with(|it: char| it.is_ascii_uppercase())
 }
 
 /// Rejections of one method with one error, and no other response to that method between them.

@@ -27,6 +27,14 @@ pub(crate) struct Call<'a> {
 }
 
 impl<'a> Call<'a> {
+    /// Handshakes, FIX messages and the control messages of market streams have no request weight.
+    pub(super) fn has_weight(&self) -> bool {
+        let method = &self.request.method;
+        method != "connect"
+            && !self.request.is_fix()
+            && !method.starts_with(|first: char| first.is_ascii_uppercase())
+    }
+
     pub(crate) fn time(&self) -> Millis {
         self.entry.time
     }
