@@ -62,8 +62,11 @@ fn learned(
         return Outcome::Passed.because(format!("{what} is closed without a fill"));
     }
     let mut later = evidence.transcript.calls_since(time);
-    let reading = later.find(|it| {
-        it.is_success() && it.request.queries_account() && (is_fill || order.futures.is_none())
+    let reading = later.find(|call| {
+        // A futures account shows an order only once it has a fill.
+        let is_visible = order.futures.is_none()
+            || order.fills.first().is_some_and(|fill| fill.time <= call.time());
+        call.is_success() && call.request.queries_account() && is_visible
     });
     let (event, is_taker) = (notices.next(), order.closed == Some(order.accepted));
     let source = reading.map(|it| it.request.method.as_str()).or(event.map(|it| it.source));

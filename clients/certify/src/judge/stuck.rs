@@ -83,7 +83,7 @@ impl Recovery<'_> {
         }
         let time = duration(self.evidence.since(over));
         let text = format!(
-            "no request succeeded in the {time} after the fault; without it, the bot keeps working"
+            "no request about its account succeeded in the {time} after the fault; without it, the bot keeps working"
         );
         Some(self.evidence.after_patience(over, Outcome::Failed.because(text)))
     }

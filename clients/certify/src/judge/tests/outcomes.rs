@@ -132,7 +132,7 @@ fn silence_fails_if_the_bot_works_without_the_fault_and_is_otherwise_unclear() {
     let mut dead = bidding();
     dead.control(poll(&mut bidding(), 70));
     check(dead.wait(30_000), Check::Stuck, Pending, "");
-    check(dead.wait(31_000), Check::Stuck, Failed, "no request succeeded");
+    check(dead.wait(31_000), Check::Stuck, Failed, "no request about its account");
     check(poll(&mut dead, 1), Check::Stuck, Passed, "was back");
     check(
         bidding().wait(61_000).control(bidding().wait(70_000)),
