@@ -51,6 +51,8 @@ pub(super) struct Rejected<'a> {
     pub(super) name: &'a str,
     pub(super) method: Option<Method>,
     pub(super) symbol: Option<&'a str>,
+    /// As the log shows them, without secrets.
+    pub(super) params: &'a str,
     pub(super) has_account: bool,
     pub(super) is_futures: bool,
     pub(super) is_recorded: bool,
@@ -132,7 +134,7 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
             let is_order = request.method.is_some_and(|method| method.kind().creates_orders());
             let text =
                 format!("{name} was rejected with {}, \"{}\"", error.code, stable_message(error));
-            let problem = Problem::new("rejection", text, rejection_advice(error));
+            let problem = Problem::new("rejection", text, rejection_advice(error, request.params));
             if error.code == -2011 {
                 return Some((Problem { kind: LATE_CANCEL, ..problem }, LATE_CANCELS));
             }
@@ -173,8 +175,8 @@ fn missing_symbol(symbol: &str, is_futures: bool, is_recorded: bool) -> String {
     format!("start the demo with --symbols {symbol}{suffix}")
 }
 
-fn rejection_advice(error: &ApiError) -> &'static str {
-    match error.code {
+fn rejection_advice(error: &ApiError, params: &str) -> String {
+    let advice = match error.code {
         -2010 if error.message.contains("insufficient balance") => {
             "give the account more with --funds or `outcry deposit`. A bot that sells all that it has bought needs --fee-in-bnb"
         }
@@ -186,10 +188,9 @@ fn rejection_advice(error: &ApiError) -> &'static str {
         }
         -1021 => "the timestamp must be the current time in milliseconds",
         -1003 | -1015 => "send fewer requests, and take prices and fills from streams",
-        -1100 if error.message.contains("quantity") || error.message.contains("price") => {
+        -1100 if error.parameter.as_deref().is_some_and(is_decimal) => {
             "write numbers as plain decimals, without an exponent"
         }
-        -1106..=-1100 | -1130 => "check the request's parameters: `outcry requests` shows them",
         -2011 | -2013 => "the order has ended already: follow its status before you ask",
         -2021 => "the stop price is on the wrong side of the market",
         -2022 => "there is no position to reduce",
@@ -199,6 +200,13 @@ fn rejection_advice(error: &ApiError) -> &'static str {
         -4120 => {
             "since 2025-12-09 Binance takes conditional orders at /fapi/v1/algoOrder: update the bot or its client library"
         }
-        _ => "`outcry requests` shows its parameters",
-    }
+        // The exchange may have ended when the list is read.
+        _ => return format!("check its parameters, which were first: {params}"),
+    };
+    advice.to_owned()
+}
+
+fn is_decimal(parameter: &str) -> bool {
+    let name = parameter.to_ascii_lowercase();
+    ["price", "qty", "quantity"].iter().any(|ending| name.ends_with(ending))
 }

@@ -260,6 +260,7 @@ impl LoggedRequest {
                     name: &self.entry.request,
                     method: self.method,
                     symbol: self.symbol.as_deref(),
+                    params: &self.entry.params,
                     has_account: self.account.is_some(),
                     is_futures: self.is_futures,
                     is_recorded: self.log.is_recorded,
