@@ -64,6 +64,7 @@ pub(super) fn start(
     let markets = Markets { lockstep: true, speed: None, now, ..options.markets.clone() };
     let (options, speed) = (options.clone(), plan.speed());
     let is_lockstep = plan.mode() == backtest::Mode::Lockstep;
+    let has_recorded_time = matches!(plan.pace, Pace::SkipIdle | Pace::Accelerated(..));
     serve_embedded(
         serve,
         markets,
@@ -71,6 +72,12 @@ pub(super) fn start(
         stop,
         move |config, demo, instruments, contracts| {
             config.local.gateway.ignores_timestamps = true;
+            config.local.gateway.clients_have_recorded_time = has_recorded_time;
+            if let Some(speed) = speed {
+                let age_max = &mut config.local.gateway.connection_age_max;
+                let real_ns = age_max.as_nanos() * u128::from(SCALE) / u128::from(speed.0.max(1));
+                *age_max = std::time::Duration::from_nanos_u128(real_ns);
+            }
             // Limits are reset by the clock, which stands while a bot in lockstep works.
             if is_lockstep && !config.is_given("server.rate_limits") {
                 config.local.gateway.rate_limits = false;

@@ -3,6 +3,7 @@
 
 pub mod clock;
 pub mod comparison;
+mod connection_ages;
 pub mod faketime;
 mod html;
 mod json;

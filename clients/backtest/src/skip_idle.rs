@@ -10,6 +10,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use crate::Problem;
+use crate::connection_ages::ConnectionAges;
 use crate::progress::notice;
 use anyhow::{Context, Result};
 use bot_runner::clock_control::{ClockControl, Uncontrolled};
@@ -54,6 +55,7 @@ pub struct Controller {
     gateway: Arc<Gateway>,
     player: Arc<MirrorStatus>,
     control: ClockControl,
+    connection_ages: ConnectionAges,
     flags: Arc<Flags>,
     patience: Duration,
     has_shown_notice: bool,
@@ -100,6 +102,7 @@ impl Controller {
             .context("--skip-idle cannot watch processes: use --speed or --lockstep")?;
         let control = ClockControl::new(clock, tree);
         Ok(Controller {
+            connection_ages: ConnectionAges::new(gateway.options.connection_age_max),
             gateway,
             player,
             control,
@@ -189,6 +192,9 @@ impl Controller {
             Ok(true) if self.expire_timer() => return Step::Done,
             Ok(true) => {}
         }
+        if self.connection_ages.close_one(&self.gateway.scheduler.pacer, self.control.clock.now()) {
+            return Step::Done;
+        }
         if self.player.clock().is_none_or(|it| it.next.is_none()) {
             return Step::End(
                 (self.gateway.scheduler.activity.requests() == 0)
@@ -207,7 +213,9 @@ impl Controller {
         {
             return Step::Postponed;
         }
-        self.run_market(deadline);
+        let connection_end =
+            self.connection_ages.next_end().map(|end| end.div_ceil(MILLISECOND_NS));
+        self.run_market(deadline.into_iter().chain(connection_end).min());
         // Nothing has reached the bot, so it is still idle.
         let _ = self.flags.is_market_stopped.load(Ordering::Acquire)
             || self.deliver_messages()

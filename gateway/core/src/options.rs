@@ -134,6 +134,8 @@ pub struct Options {
     pub time: Time,
     /// In a recorded market, a signed request may have any timestamp.
     pub ignores_timestamps: bool,
+    /// The clients' clocks show the recording's time, so listen keys expire by that.
+    pub clients_have_recorded_time: bool,
     /// The seed of generated client order ids; `None` for a random one.
     pub seed: Option<u64>,
 }
@@ -194,6 +196,7 @@ impl Default for Options {
             traced_orders: 1_000_000,
             time: Time::Machine,
             ignores_timestamps: false,
+            clients_have_recorded_time: false,
             seed: None,
         }
     }

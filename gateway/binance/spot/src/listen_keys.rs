@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::{ClientApi, SharedState, ViewCore, Views};
+use gateway_core::state::{ClientApi, ViewCore, Views};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
 use protocol::ids::MINUTE_NS;
@@ -29,13 +29,15 @@ fn unknown() -> ApiError {
 #[derive(Default)]
 pub(crate) struct ListenKeyStreams {
     pub(crate) users: Users,
+    /// Keys expire by the time of the commands.
+    has_recorded_time: bool,
 }
 
 impl ListenKeyStreams {
     /// Subscribes to the accounts whose listen keys are among the names.
     fn join(
         &mut self,
-        shared: &SharedState,
+        core: &ViewCore,
         subscriber: &Subscriber,
         names: &[Name],
         is_combined: bool,
@@ -55,9 +57,9 @@ impl ListenKeyStreams {
                 is_of_logon: false,
                 filter: Filter::default(),
             };
-            if shared.is_cut_off() {
+            if core.shared.is_cut_off() {
                 subscriber.outbox.close(Close::CutOff);
-            } else if ends > shared.system_time() {
+            } else if ends > core.client_time() {
                 // It may be subscribed to this account already.
                 let _ = self.users.subscribe(account, listener);
             }
@@ -70,6 +72,12 @@ impl ClientApi for ListenKeyStreams {
         self.users.is_idle()
     }
 
+    fn began(&mut self, command: &CommandBegan, _: &Views) {
+        if self.has_recorded_time {
+            self.users.end_listen_keys(command.stamp);
+        }
+    }
+
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
         self.users.apply(event, (command.sequence, command.stamp), &views.accounts, &views.market);
     }
@@ -79,7 +87,9 @@ impl ClientApi for ListenKeyStreams {
     }
 
     fn sweep(&mut self, now: Stamp, _: &Views) {
-        self.users.end_listen_keys(now);
+        if !self.has_recorded_time {
+            self.users.end_listen_keys(now);
+        }
     }
 
     fn end_user_streams(&mut self, now: Stamp) {
@@ -97,7 +107,8 @@ impl UserStreams for ListenKeyStreams {
         if action != ListenKeyAction::Close {
             core.shared.check_not_cut_off()?;
         }
-        let now = core.shared.system_time();
+        self.has_recorded_time = core.shared.options.clients_have_recorded_time;
+        let now = core.client_time();
         let ends = Stamp(now.0.saturating_add(LIFETIME_NS));
         self.users.end_listen_keys(now);
         let keys = &mut self.users.listen_keys;
@@ -131,7 +142,7 @@ impl UserStreams for ListenKeyStreams {
 
     fn follow(&mut self, core: &ViewCore, to: &Subscriber, request: &Request, is_combined: bool) {
         match request {
-            Request::Subscribe(names) => self.join(&core.shared, to, names, is_combined),
+            Request::Subscribe(names) => self.join(core, to, names, is_combined),
             Request::Unsubscribe(names) => {
                 names.iter().for_each(|name| self.users.leave_stream(to.connection, &name.text))
             }

@@ -111,6 +111,15 @@ impl ViewCore {
         self.shared.time_at(self.views.stamp.max(self.views.latest_trade))
     }
 
+    /// The time on the clients' clocks, by which listen keys expire.
+    pub fn client_time(&self) -> Stamp {
+        if self.shared.options.clients_have_recorded_time {
+            self.now()
+        } else {
+            self.shared.system_time()
+        }
+    }
+
     /// Whether [`ViewCore::pump`] has work to do.
     pub fn has_work(&self) -> bool {
         self.queue.readable() > self.position || self.queue.has_due(self.position)

@@ -549,6 +549,11 @@ impl PacedQueue for Outbox {
         let writer = self.writer.load(Ordering::Acquire);
         writer == Writer::Writing as u8 || has_output && writer == Writer::Idle as u8
     }
+
+    fn close_as_too_old(&self) {
+        self.close(Close::TooOld);
+        self.set_pacing(Pacing::Off);
+    }
 }
 
 /// Wakes the task if it has something to do.

@@ -41,6 +41,8 @@ pub trait PacedQueue: Debug + Send + Sync {
     fn has_paused_output(&self) -> bool;
     /// Whether it has messages that its connection is about to write.
     fn is_delivering(&self) -> bool;
+    /// Ends its connection if that has a limited age.
+    fn close_as_too_old(&self) {}
 }
 
 pub trait Requester: Debug + Send + Sync {
@@ -99,6 +101,15 @@ impl Pacer {
         {
             thread::sleep(DELIVERY_POLL_INTERVAL);
         }
+    }
+
+    /// The open queues, each with the number of its connection.
+    pub fn queues(&self) -> Vec<(u64, Arc<dyn PacedQueue>)> {
+        let queues = self.queues.lock();
+        queues
+            .iter()
+            .filter_map(|(connection, queue)| Some((*connection, queue.upgrade()?)))
+            .collect()
     }
 
     /// Whether a client can get a message without a request.

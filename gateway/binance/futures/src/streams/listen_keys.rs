@@ -10,7 +10,7 @@ use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::outbox::Close;
 use protocol::{AccountId, ApiKey, MINUTE_NS, Stamp};
 
-/// A key expires this long after it was created or last kept alive, by the system's clock.
+/// A key expires this long after it was created or last kept alive, by the clients' clock.
 const LIFETIME_NS: u64 = 60 * MINUTE_NS;
 pub(super) const KEY_LENGTH: usize = 64;
 

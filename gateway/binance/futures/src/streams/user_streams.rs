@@ -28,6 +28,8 @@ pub(crate) struct FuturesUserStreams {
     keys: ListenKeys,
     user_events: UserEvents,
     margin_calls: MarginCalls,
+    /// Keys expire by the time of the commands.
+    has_recorded_time: bool,
 }
 
 impl ClientApi for FuturesUserStreams {
@@ -35,7 +37,10 @@ impl ClientApi for FuturesUserStreams {
         self.keys.is_empty()
     }
 
-    fn began(&mut self, _: &CommandBegan, views: &Views) {
+    fn began(&mut self, command: &CommandBegan, views: &Views) {
+        if self.has_recorded_time {
+            self.keys.end_expired(command.stamp, command.stamp);
+        }
         self.margin_calls.send_due(views, &self.keys);
     }
 
@@ -52,7 +57,9 @@ impl ClientApi for FuturesUserStreams {
     }
 
     fn sweep(&mut self, now: Stamp, views: &Views) {
-        self.keys.end_expired(now, views.stamp);
+        if !self.has_recorded_time {
+            self.keys.end_expired(now, views.stamp);
+        }
     }
 
     fn end_user_streams(&mut self, _: Stamp) {
@@ -68,7 +75,8 @@ impl UserStreams for FuturesUserStreams {
         request: &ListenKeyRequest,
     ) -> Result<String, ApiError> {
         let ListenKeyRequest { action, account, api_key, is_operator, ref listen_key } = *request;
-        let (owner, now) = (Owner { account, api_key, is_operator }, core.shared.system_time());
+        let (owner, now) = (Owner { account, api_key, is_operator }, core.client_time());
+        self.has_recorded_time = core.shared.options.clients_have_recorded_time;
         self.keys.end_expired(now, core.now());
         let text = match (action, self.keys.of_owner(&owner).map(|it| Arc::clone(&it.text))) {
             (ListenKeyAction::Start, Some(own)) => own,
@@ -118,7 +126,7 @@ impl UserStreams for FuturesUserStreams {
 impl FuturesUserStreams {
     fn subscribe(&mut self, core: &ViewCore, to: &Subscriber, names: &[Name], is_combined: bool) {
         let time = core.now();
-        self.keys.end_expired(core.shared.system_time(), time);
+        self.keys.end_expired(core.client_time(), time);
         for name in names.iter().map(|it| &*it.text).filter(|it| is_like_listen_key(it)) {
             let wanted = to.events.iter().filter(|it| it.0 == name).flat_map(|it| &it.1);
             let listener =
