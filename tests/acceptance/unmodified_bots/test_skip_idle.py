@@ -8,6 +8,28 @@ NATIVE_BOT = """
 #include <unistd.h>
 int main(int count, char **arguments) { for (count > 1 && timerfd_create(1, 0);;) sleep(1); }
 """
+# It waits for an hour in a system call that the library does not replace, as Bun does.
+UNSEEN_BOT = """
+#define _GNU_SOURCE
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+int main(int count, char **arguments) {
+    struct timespec hour = {3600, 0};
+    long expirations;
+    if (count > 1) read(syscall(SYS_timerfd_create, 1, 0), &expirations, 8);
+    for (;;) syscall(SYS_ppoll, 0, 0, &hour, 0, 0);
+}
+"""
+# It waits for the clock to change, as the start of .NET and many generators of nonces do.
+NONCE_BOT = """
+import runpy, time
+for _ in range(20):
+    began = time.monotonic_ns()
+    while time.monotonic_ns() == began:
+        pass
+runpy.run_path("dip.py", run_name="__main__")
+"""
 
 
 def lockstep_fills(shell, flags=""):
@@ -46,6 +68,11 @@ def test_other_ways_to_wait_have_them_too(shell, flags, bot):
     assert shell.backtest(f"--skip-idle {flags} -- python3 dip.py {bot}")["fillList"] == lockstep_fills(shell, flags)
 
 
+def test_the_clock_moves_for_a_bot_that_reads_it_until_it_changes(shell):
+    (shell.folder / "nonce.py").write_text(NONCE_BOT)
+    assert shell.backtest("--skip-idle -- python3 nonce.py sleep")["fillList"] == lockstep_fills(shell)
+
+
 def test_the_clock_waits_for_the_bots_database(shell):
     bot = "--skip-idle --isolate --forward 5432 -- python3 dip.py database"
     assert shell.backtest(bot, wrapper="python3 with_database.py")["fillList"] == lockstep_fills(shell)
@@ -56,13 +83,16 @@ def test_the_clock_waits_for_the_bots_database(shell):
     [
         ("sh -c './static; true'", "`static` is a static or Go program"),
         ("./dynamic timerfd", "it uses timerfd"),
+        ("./unseen", "`unseen` uses ppoll without the C library"),
+        ("./unseen timerfd", "`unseen` uses timerfd without the C library"),
         ("python3 dip.py polling", "it never waits"),
         ("python3 dip.py spinning", "it never waits"),
     ],
 )
 def test_a_bot_that_cannot_be_controlled_is_told_the_other_modes(shell, bot, cause):
     (shell.folder / "bot.c").write_text(NATIVE_BOT)
-    shell.run("cc -static -o static bot.c; cc -o dynamic bot.c")
+    (shell.folder / "unseen.c").write_text(UNSEEN_BOT)
+    shell.run("cc -static -o static bot.c; cc -o dynamic bot.c; cc -o unseen unseen.c")
     result = shell.backtest(f"--skip-idle --set server.rate_limits=false -- {bot}", status=1)
     assert result["status"] == "bot-uncontrolled"
     assert all(it in result["problems"][0] for it in [cause, "--speed", "--lockstep"])

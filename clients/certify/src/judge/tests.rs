@@ -146,6 +146,40 @@ fn no_request_may_come_before_retry_after_ends() {
 }
 
 #[test]
+fn a_pause_that_the_bot_makes_anyway_does_not_show_that_it_obeys_a_wait() {
+    for (usual, after_limit, outcome) in [
+        (3_000, 15_000, Passed),
+        (15_000, 15_000, Unclear),
+        (10_000, 10_000, Unclear),
+        (15_000, 10_000, Passed),
+    ] {
+        let mut calm = Script::new();
+        calm.call("ping", json!({}), json!({})).wait(usual).call("ping", json!({}), json!({}));
+        let mut script = Script::new();
+        script.control(&calm).request("ping", json!({})).limited(10).wait(after_limit);
+        check(
+            script.call("ping", json!({}), json!({})).wait(5_000),
+            Check::Hammer,
+            outcome,
+            "sent nothing",
+        );
+    }
+}
+
+#[test]
+fn a_renewed_offer_does_not_correct_a_rejected_sale() {
+    let mut script = Script::new();
+    script.place(1, "a", "100").acknowledged().fill(1).wait(10);
+    script.place(2, "b", "101").with(|order| order.is_buy = false).acknowledged().wait(10);
+    let rejection = error(-2010, "Account has insufficient balance for requested action.");
+    script.call("order.place", json!({ "side": "sell", "quantity": "1" }), rejection).wait(10);
+    let now = script.now;
+    script.with(|order| order.closed = Some(now));
+    script.place(3, "c", "101").with(|order| order.is_buy = false).acknowledged();
+    check(script.wait(60_000), Check::Overdraw, Failed, "tried to sell 1");
+}
+
+#[test]
 fn a_wait_that_the_bot_was_not_told_cannot_fail_it() {
     let mut script = Script::new();
     script
