@@ -1,6 +1,7 @@
-//! The demo's account of `KEY_A`, as `--funds`, `--fee` and `--fee-in-bnb` describe it.
+//! The demo's account of `KEY_A`, as `--funds` and the other flags of the account describe it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
 use bot_runner::account::AccountFlags;
@@ -10,7 +11,10 @@ use node::venue::{Rates, VenueState};
 use protocol::FeeScope;
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;
+use sdk::{Credentials, Rest};
 use tracing::warn;
+
+use crate::contact::reachable;
 
 /// The owner of `KEY_A`.
 pub(crate) const ACCOUNT: &str = "demo-a";
@@ -36,6 +40,23 @@ pub(crate) fn set_commission(
             .filter(|account| account.name == name)
             .for_each(|account| account.bnb_burn = Some(true));
     }
+    Ok(())
+}
+
+/// Sets the position mode as a client does, because the configuration has no such setting.
+pub(crate) fn set_hedge_mode(address: SocketAddr, key: &Credentials) -> Result<()> {
+    const NO_CHANGE: i64 = -4059;
+    let rest = Rest::new(&reachable(address).to_string());
+    // A recorded market has its own time.
+    let time = rest.get("/fapi/v1/time")?.success()?["serverTime"].to_string();
+    let parameters = [("dualSidePosition", "true"), ("timestamp", time.as_str())];
+    let response = rest.signed(key, "POST", "/fapi/v1/positionSide/dual", &parameters)?;
+    let body = response.json()?;
+    ensure!(
+        response.status == 200 || body["code"] == NO_CHANGE,
+        "--hedge-mode: {}. Leave it out, or name a new folder with --data",
+        body["msg"].as_str().unwrap_or_default().trim_end_matches('.')
+    );
     Ok(())
 }
 

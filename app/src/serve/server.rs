@@ -128,6 +128,13 @@ impl Server {
     }
 
     pub(super) fn announce(&self, start: &Startup<'_>) -> Result<()> {
+        if start.args.account.hedge_mode
+            && !start.is_standby
+            && let Some(gateway) = &self.client_gateway
+            && let Some([key, _]) = gateway.user_keys()
+        {
+            crate::demo_account::set_hedge_mode(gateway.address, &key)?;
+        }
         if let Some(embedding) = &start.embedding {
             // Without a receiver, the exchange is about to be stopped.
             return self.handles(start).map(|it| drop(embedding.ready.send(it)));

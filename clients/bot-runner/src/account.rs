@@ -22,6 +22,9 @@ pub struct AccountFlags {
     /// Pay spot commission in BNB, at a discount of 25 %, while the account has BNB
     #[arg(long, help_heading = "Account")]
     pub fee_in_bnb: bool,
+    /// Start the futures account in hedge mode, with a long and a short position for each contract
+    #[arg(long, help_heading = "Account")]
+    pub hedge_mode: bool,
 }
 
 /// In units of 10^-8.
@@ -63,6 +66,9 @@ impl AccountFlags {
         flags.extend(self.fee.map(|rates| format!("--fee={}", rates.fractions().join(","))));
         if self.fee_in_bnb {
             flags.push("--fee-in-bnb".to_owned());
+        }
+        if self.hedge_mode {
+            flags.push("--hedge-mode".to_owned());
         }
         flags
     }

@@ -227,6 +227,14 @@ pub(super) fn bot_accounts(
     if flags.fee_in_bnb {
         exchange.signed(&first, "POST", "/sapi/v1/bnbBurn", &[("spotBNBBurn", "true")])?;
     }
+    if flags.hedge_mode {
+        exchange.signed(
+            &first,
+            "POST",
+            "/fapi/v1/positionSide/dual",
+            &[("dualSidePosition", "true")],
+        )?;
+    }
     Ok(vec![first, account(exchange, second_name, &usual)?])
 }
 

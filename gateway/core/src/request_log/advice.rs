@@ -195,7 +195,7 @@ fn rejection_advice(error: &ApiError, params: &str) -> String {
         -2021 => "the stop price is on the wrong side of the market",
         -2022 => "there is no position to reduce",
         -4061 => {
-            "positionSide must fit the account's position mode: POST /fapi/v1/positionSide/dual sets it"
+            "positionSide must fit the account's position mode: --hedge-mode or POST /fapi/v1/positionSide/dual sets it"
         }
         -4120 => {
             "since 2025-12-09 Binance takes conditional orders at /fapi/v1/algoOrder: update the bot or its client library"
