@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use bot_runner::account::AccountFlags;
+use bot_runner::account::{AccountFlags, KeyKind};
 use bot_runner::generated::PriceFlags;
 use bot_runner::isolation::BotAccess;
 use clap::{Args, Subcommand, ValueEnum};
@@ -28,6 +28,9 @@ pub struct Exec {
     pub url: Option<String>,
     #[command(flatten)]
     pub access: BotAccess,
+    /// Kind of API key that the bot gets
+    #[arg(long, value_enum, default_value = "hmac", help_heading = "Account")]
+    pub key: KeyKind,
     /// Symbols to generate in place of the default ones, as in SOLUSDT,ETH/BTC,DOGEUSDT.P
     #[arg(long, value_delimiter = ',', conflicts_with_all = ["data", "url"])]
     #[arg(help_heading = "Generated prices")]

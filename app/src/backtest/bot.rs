@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use backtest::faketime::BotClock;
 use backtest::progress::forward_output;
+use bot_runner::account::{KeyKind, ed25519_variables};
 use bot_runner::isolation::blocked_hosts;
 use bot_runner::problems::{self, Problem};
 use bot_runner::process::{BotProcess, Destination, Environment};
@@ -45,7 +46,7 @@ impl Bot {
         exchange: &Handles,
         folder: &Path,
     ) -> Result<Bot> {
-        let mut environment = environment(exchange, folder)?;
+        let mut environment = environment(exchange, options.key, folder)?;
         let start = exchange.player.clock().context("the recording is not played")?.time;
         let bot_clock = match &plan.pace {
             Pace::Accelerated(_, library) => {
@@ -106,7 +107,7 @@ impl Bot {
     }
 }
 
-fn environment(exchange: &Handles, folder: &Path) -> Result<Environment> {
+fn environment(exchange: &Handles, key: KeyKind, folder: &Path) -> Result<Environment> {
     let recorded = Recorded::of(exchange);
     let first = recorded.main().next().context("the recording has no symbol")?;
     let contract = recorded.contract(first).map(|it| it.terms.name);
@@ -117,6 +118,14 @@ fn environment(exchange: &Handles, folder: &Path) -> Result<Environment> {
     contract.iter().for_each(|name| environment.set("FUTURES_SYMBOL", name.as_str()));
     for (letter, key) in ["A", "B"].into_iter().zip(&exchange.keys) {
         environment.key(letter, &key.key, &key.secret);
+    }
+    let pem_file = exchange.ed25519_key.write(folder)?;
+    environment.set("KEY_ED", &exchange.ed25519_key.key);
+    environment.set("PEM_ED", &pem_file.to_string_lossy());
+    if key == KeyKind::Ed25519 {
+        for (name, value) in ed25519_variables(&exchange.ed25519_key.key, &pem_file)? {
+            environment.set(name, &value);
+        }
     }
     environment.set("ADMIN_TOKEN", exchange.gateway.options.admin_token.as_deref().unwrap_or(""));
     let listing =

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use backtest::comparison::Variable;
-use bot_runner::account::AccountFlags;
+use bot_runner::account::{AccountFlags, KeyKind};
 use bot_runner::isolation::Isolation;
 use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
@@ -58,6 +58,9 @@ pub struct Backtest {
     pub data: Option<PathBuf>,
     #[command(flatten)]
     pub comparison: ComparisonFlags,
+    /// Kind of API key that the bot gets
+    #[arg(long, value_enum, default_value = "hmac", help_heading = "Account")]
+    pub key: KeyKind,
     #[command(flatten)]
     pub account: AccountFlags,
     #[command(flatten)]

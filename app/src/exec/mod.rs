@@ -128,7 +128,11 @@ fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<(
     let earlier_problems = if lists_problems { target.problems() } else { Vec::new() };
     send(
         channel,
-        Ok((folder.path().to_owned(), target.variables_for(&options.access)?, relay.addresses())),
+        Ok((
+            folder.path().to_owned(),
+            target.variables_for(&options.access, options.key)?,
+            relay.addresses(),
+        )),
     )?;
     let dns_socket = UdpSocket::from(detach::receive_descriptor(channel).context("no sockets")?);
     dns_socket.set_nonblocking(true)?;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use backtest::progress::notice;
+use bot_runner::account::{KeyKind, ed25519_variables};
 use bot_runner::isolation::BotAccess;
 use bot_runner::problems::{self, Problem};
 use cli_support::text::shell_word;
@@ -95,11 +96,22 @@ impl Target {
     }
 
     /// Adds the key and the secret under the names that the user has given.
-    pub(super) fn variables_for(&self, access: &BotAccess) -> Result<Variables> {
+    pub(super) fn variables_for(&self, access: &BotAccess, key: KeyKind) -> Result<Variables> {
         let mut variables = self.variables.clone();
+        if key == KeyKind::Ed25519 {
+            let (key, file) = self
+                .variable("KEY_ED")
+                .zip(self.variable("PEM_ED"))
+                .context("--key ed25519 needs KEY_ED and PEM_ED: export them, or use a demo")?;
+            variables.extend(
+                ed25519_variables(&key, file.as_ref())?
+                    .map(|(name, value)| (name.to_owned(), value)),
+            );
+        }
         for (names, source) in [(&access.key_env, "KEY_A"), (&access.secret_env, "SECRET_A")] {
             for name in names {
-                let value = self.variable(source).with_context(|| {
+                let value = variables.get(source).cloned().or_else(|| self.variable(source));
+                let value = value.with_context(|| {
                     format!("there is no {source} for {name}: export it, or use a demo")
                 })?;
                 variables.insert(name.clone(), value);

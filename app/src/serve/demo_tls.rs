@@ -1,6 +1,6 @@
 //! The demo's Ed25519 key of account A, and the variables in `demo.env` for that key and for TLS.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
 use node::seal::Sealer;
@@ -20,6 +20,7 @@ const PUBLIC_PREFIX: &[u8] = b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00"
 const PRIVATE_PREFIX: &[u8] = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
 /// A key that is derived from a secret of the demo, so that each start has the same one.
+#[derive(Clone)]
 pub(crate) struct Ed25519Key {
     /// The API key.
     pub(crate) key: String,
@@ -60,10 +61,16 @@ impl Ed25519Key {
         Ok(command.into())
     }
 
-    /// Writes the private key into `folder`, and returns the key's variables.
-    pub(crate) fn variables(&self, folder: &Path) -> Result<[(String, String); 2]> {
+    /// Writes the private key into `folder`, and returns its file.
+    pub(crate) fn write(&self, folder: &Path) -> Result<PathBuf> {
         let path = folder.join(FILE_NAME);
         write_private(&path, &tls::pem::encode("PRIVATE KEY", &self.private))?;
+        Ok(path)
+    }
+
+    /// Writes the private key into `folder`, and returns the key's variables.
+    pub(crate) fn variables(&self, folder: &Path) -> Result<[(String, String); 2]> {
+        let path = self.write(folder)?;
         Ok([("KEY_ED".to_owned(), self.key.clone()), ("PEM_ED".to_owned(), shell_path(&path)?)])
     }
 }

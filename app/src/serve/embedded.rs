@@ -19,6 +19,7 @@ use protocol::synthetic::BookShape;
 use recordings::Recording;
 use sdk::Credentials;
 
+use super::demo_tls::Ed25519Key;
 use super::threads::{joined, spawn};
 use crate::markets::contracts::MirroredContract;
 
@@ -31,6 +32,7 @@ pub(crate) struct Handles {
     pub(crate) data: std::path::PathBuf,
     /// The keys of the demo's accounts A and B.
     pub(crate) keys: [Credentials; 2],
+    pub(crate) ed25519_key: Ed25519Key,
     pub(crate) readers: Readers,
     pub(crate) player: Arc<MirrorStatus>,
     /// The number of requests of clients to move the clock.

@@ -117,7 +117,7 @@ pub(super) struct GatewayThread {
     connections: Arc<SocketCounter>,
     bots: Option<Bots>,
     demo: Option<(demo::Keys, Lock)>,
-    ed25519_key: Option<Ed25519Key>,
+    pub(super) ed25519_key: Option<Ed25519Key>,
     /// The symbols of `/fapi`.
     contracts: Vec<String>,
     /// What the venue lacks before anyone can trade.

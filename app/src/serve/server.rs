@@ -168,6 +168,10 @@ impl Server {
             address: gateway_thread.address,
             data: std::path::absolute(start.data())?,
             keys: gateway_thread.user_keys().context("the demo has no keys")?,
+            ed25519_key: gateway_thread
+                .ed25519_key
+                .clone()
+                .context("the demo has no Ed25519 key")?,
             readers: self.view_snapshots.readers.named("backtest"),
             player: Arc::clone(&sources.mirror_status),
             clock_requests: Arc::clone(&start.clock_requests),

@@ -166,7 +166,8 @@ impl<'a> Startup<'a> {
         let local = &self.config.local;
         let has_port =
             gateway_fix::Role::ALL.iter().any(|it| it.address(&local.gateway.fix).is_some());
-        self.demo.is_some() && (self.has_tls() || local.demo_extras.fix || has_port)
+        let is_backtest = self.embedding.is_some();
+        self.demo.is_some() && (self.has_tls() || local.demo_extras.fix || has_port || is_backtest)
     }
 
     /// Loads the certificate into the gateway's options, unless it is there already.

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use bot_runner::account::AccountFlags;
+use bot_runner::account::KeyKind;
 use bot_runner::generated::PriceFlags;
 use bot_runner::isolation::Isolation;
 use clap::{Args, ValueEnum, value_parser};
@@ -112,12 +113,6 @@ pub enum ClockChoice {
     Auto,
     Simulated,
     Real,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum KeyKind {
-    Hmac,
-    Ed25519,
 }
 
 fn market_time(text: &str) -> Result<Millis, &'static str> {

@@ -9,6 +9,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bot_runner::account::AccountFlags;
+use bot_runner::account::KeyKind;
 use bot_runner::process::Environment;
 use protocol::{Amount, Price, Quantity, SCALE, hex};
 use ring::digest::{SHA256, digest};
@@ -17,7 +18,7 @@ use sdk::Credentials;
 use serde_json::{Value, json};
 
 use super::exchange::Exchange;
-use crate::options::{Certify, KeyKind};
+use crate::options::Certify;
 use crate::scenario::{Scenario, WHOLE};
 use crate::truth::{price_of, quantity_of};
 
