@@ -42,6 +42,11 @@ impl Knowledge {
         }
     }
 
+    /// The accounts that bots have used.
+    pub(super) fn accounts(&self) -> impl Iterator<Item = AccountId> {
+        self.0.keys().copied()
+    }
+
     pub(super) fn missed_fills(&self, views: &Views) -> impl Iterator<Item = Problem> {
         self.0.iter().filter_map(|(account, learned)| learned.missed_fills(*account, views))
     }

@@ -5,6 +5,7 @@ mod advice;
 mod fills;
 mod history;
 mod problems;
+mod small_orders;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -219,6 +220,9 @@ impl RequestLog {
         let state = self.state.lock();
         let mut problems = state.problems.listed();
         problems.extend(state.knowledge.missed_fills(views));
+        problems.extend(
+            state.knowledge.accounts().flat_map(|account| small_orders::of(account, views)),
+        );
         if state.unused_lists > 0 {
             problems.push(Problem { count: state.unused_lists, ..advice::of_unused_list() });
         }
