@@ -18,7 +18,7 @@ use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use backtest::progress::notice;
@@ -38,8 +38,8 @@ const NOT_ISOLATED: u8 = 125;
 const NOT_EXECUTABLE: u8 = 126;
 const NOT_FOUND: u8 = 127;
 
-/// The time between two checks for processes that outlive the command.
-const BACKGROUND_INTERVAL: Duration = Duration::from_secs(1);
+/// A process that outlives the command by this long gets a notice.
+const BACKGROUND_GRACE: Duration = Duration::from_secs(1);
 /// No proxy is reachable.
 const PROXY_VARIABLES: [&str; 5] =
     ["http_proxy", "https_proxy", "all_proxy", "ws_proxy", "wss_proxy"];
@@ -76,7 +76,7 @@ fn not_isolated(error: io::Error) -> anyhow::Error {
 fn isolate(options: &Exec) -> Result<Command> {
     reject_launcher(&options.command)?;
     options.account.check()?;
-    let exit = linux::exit_descriptor().map_err(not_isolated)?;
+    let exit = linux::exit_descriptor(std::process::id()).map_err(not_isolated)?;
     let mut channel = detach::run_detached(|channel| {
         if let Err(error) = stay_outside(options, &channel, exit) {
             let _ = send(&channel, Err(format!("{error:#}")));
@@ -153,18 +153,12 @@ fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<(
 
 /// Waits for the processes that the command has left behind, such as a bot that a script starts with `&`.
 async fn wait_for_background(namespace: &str) -> Result<()> {
-    let remaining = || {
-        let is_inside =
-            |process: &Neighbor| process.network_namespace().as_deref() == Some(namespace);
-        Vec::from_iter(neighbors::all().filter(is_inside))
-    };
     // After Ctrl-C, the children are usually ending too.
-    let began = Instant::now();
-    while !remaining().is_empty() && began.elapsed() < BACKGROUND_INTERVAL {
-        tokio::time::sleep(BACKGROUND_INTERVAL / 20).await;
+    if let Ok(result) = tokio::time::timeout(BACKGROUND_GRACE, wait_until_empty(namespace)).await {
+        return result;
     }
     let names = Vec::from_iter(
-        remaining().iter().map(|process| format!("{} ({})", process.name, process.id)),
+        processes_in(namespace).map(|process| format!("{} ({})", process.name, process.id)),
     );
     if names.is_empty() {
         return Ok(());
@@ -175,10 +169,24 @@ async fn wait_for_background(namespace: &str) -> Result<()> {
     ));
     // Whoever reads the command's output waits until every copy of it is closed.
     rustix::stdio::dup2_stderr(File::options().write(true).open("/dev/null")?)?;
-    while !remaining().is_empty() {
-        tokio::time::sleep(BACKGROUND_INTERVAL).await;
+    wait_until_empty(namespace).await
+}
+
+/// It needs no timer. Under `certify` this process may have the bot's simulated clock, which stops with the run.
+async fn wait_until_empty(namespace: &str) -> Result<()> {
+    while let Some(process) = processes_in(namespace).next() {
+        match linux::exit_descriptor(process.id) {
+            Ok(exit) => pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?,
+            Err(_) if process.network_namespace().is_none() => {}
+            Err(error) => return Err(error.into()),
+        }
     }
     Ok(())
+}
+
+fn processes_in(namespace: &str) -> impl Iterator<Item = Neighbor> {
+    neighbors::all()
+        .filter(move |process| process.network_namespace().as_deref() == Some(namespace))
 }
 
 fn send(mut channel: &UnixStream, setup: Result<Setup, String>) -> Result<()> {

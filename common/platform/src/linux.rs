@@ -11,7 +11,7 @@ use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 use std::{fs, io, ptr};
 
-use rustix::process::{PidfdFlags, WaitOptions, getegid, geteuid, getpid, waitpid};
+use rustix::process::{Pid, PidfdFlags, WaitOptions, getegid, geteuid, getpid, waitpid};
 use rustix::thread::futex;
 use rustix::time::{self, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 
@@ -132,9 +132,10 @@ pub fn mount_over(source: &Path, target: &Path) -> io::Result<()> {
     })
 }
 
-/// Returns a descriptor that becomes readable when this process has ended, whichever program it runs by then.
-pub fn exit_descriptor() -> io::Result<OwnedFd> {
-    Ok(rustix::process::pidfd_open(getpid(), PidfdFlags::empty())?)
+/// Returns a descriptor that becomes readable when the process has ended, whichever program it runs by then.
+pub fn exit_descriptor(process: u32) -> io::Result<OwnedFd> {
+    let process = Pid::from_raw(process.cast_signed()).ok_or(io::ErrorKind::InvalidInput)?;
+    Ok(rustix::process::pidfd_open(process, PidfdFlags::empty())?)
 }
 
 /// Makes a new TCP socket, and those that it accepts, send without the delays of BBR's pacing.

@@ -18,7 +18,7 @@ pub fn mount_over(_source: &Path, _target: &Path) -> io::Result<()> {
     unsupported()
 }
 
-pub fn exit_descriptor() -> io::Result<OwnedFd> {
+pub fn exit_descriptor(_process: u32) -> io::Result<OwnedFd> {
     unsupported()
 }
 
