@@ -109,6 +109,9 @@ methods! {
     UserAssets: AccountQuery, spot POST "/sapi/v3/asset/getUserAsset";
     WalletBalances: AccountQuery, spot GET "/sapi/v1/asset/wallet/balance";
     AccountStanding: AccountQuery, spot GET "/sapi/v1/account/status";
+    EarnProducts: AccountQuery, spot GET "/sapi/v1/simple-earn/flexible/list";
+    EarnPositions: AccountQuery, spot GET "/sapi/v1/simple-earn/flexible/position";
+    FuturesTradingStatus: AccountQuery, futures GET "/fapi/v1/apiTradingStatus";
     LiquidationOrders: AccountQuery, futures GET "/fapi/v1/forceOrders";
     SymbolConfig: AccountQuery, futures GET "/fapi/v1/symbolConfig";
     AccountConfig: AccountQuery, futures GET "/fapi/v1/accountConfig";

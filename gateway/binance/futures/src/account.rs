@@ -182,6 +182,14 @@ pub(crate) fn balances(views: &Views, call: &Call<'_>) -> QueryResult {
     }))
 }
 
+/// No account is ever restricted for its share of canceled or unfilled orders.
+pub(crate) fn trading_status(_: &Views, call: &Call<'_>) -> QueryResult {
+    Ok(Json::of(call.unit, |json| {
+        json.object_field("indicators", |_| ());
+        json.time_field("updateTime", call.now);
+    }))
+}
+
 pub(crate) fn positions_v2(views: &Views, call: &Call<'_>) -> QueryResult {
     position_risk(views, call, Version::V2)
 }

@@ -209,6 +209,7 @@ const ACCOUNT: &[Endpoint] = &[
         weight::<1>, Command(&ActionHandler(commands::move_margin))),
     signed(Method::MarginChanges,
         (SYMBOL, &["type", "startTime", "endTime", "limit"]), weight::<1>, Query(account::margin_changes)),
+    signed(Method::FuturesTradingStatus, (NONE, SYMBOL), weight::<1>, Query(account::trading_status)),
     signed(Method::AdlQuantiles, (NONE, SYMBOL), weight::<5>, Query(statistics::adl_quantiles)),
     signed(Method::LeverageBrackets, (NONE, SYMBOL), weight::<1>, Query(exchange_info::leverage_brackets)),
     signed(Method::CommissionRates, (SYMBOL, NONE), weight::<20>, Query(account::commission_rates)),

@@ -354,4 +354,10 @@ const OPERATIONS: &[Operation] = &[
         "The ranks of positions for auto-deleveraging",
         List("FuturesAdlQuantiles"),
     ),
+    Operation::new(
+        Method::FuturesTradingStatus,
+        "fapiTradingStatus",
+        "The account's trading restrictions: always none",
+        One("FuturesTradingStatus"),
+    ),
 ];

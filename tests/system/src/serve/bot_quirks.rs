@@ -104,6 +104,11 @@ fn wallet_routes_describe_the_caller() {
     assert_eq!(reader.get("/sapi/v1/bnbBurn", &[])["spotBNBBurn"], false);
     assert_eq!(reader.call("POST", "/sapi/v1/asset/get-funding-asset", &[]).ok(), json!([]));
     assert_eq!(reader.get("/sapi/v1/spot/delist-schedule", &[]), json!([]));
+    for route in ["list", "position"] {
+        let page =
+            reader.get(&format!("/sapi/v1/simple-earn/flexible/{route}"), &[("size", "100")]);
+        assert_eq!(page, json!({ "rows": [], "total": 0 }));
+    }
 }
 
 #[test]

@@ -38,6 +38,8 @@ pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
     signed_query(Method::UserAssets, &["asset", "needBtcValuation"], user_assets),
     signed_query(Method::WalletBalances, &["quoteAsset"], wallet_balances),
     signed_query(Method::AccountStanding, &[], account_standing),
+    signed_query(Method::EarnProducts, &["asset", "current", "size"], earn_rows),
+    signed_query(Method::EarnPositions, &["asset", "productId", "current", "size"], earn_rows),
 ];
 
 const fn signed_query(method: Method, optional: &'static [&'static str], query: Query) -> Endpoint {
@@ -143,4 +145,9 @@ fn account_standing(_: &Views, _: &Call<'_>) -> Result<String, ApiError> {
 /// All funds are in the spot wallet.
 fn funding_assets(_: &Views, _: &Call<'_>) -> Result<String, ApiError> {
     Ok("[]".to_owned())
+}
+
+/// There are no savings products, so no funds are in one.
+fn earn_rows(_: &Views, _: &Call<'_>) -> Result<String, ApiError> {
+    Ok(r#"{"rows":[],"total":0}"#.to_owned())
 }

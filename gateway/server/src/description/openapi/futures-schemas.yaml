@@ -423,6 +423,12 @@
         dualSidePosition: { type: boolean }
         multiAssetsMargin: { type: boolean }
         feeBurn: { type: boolean }
+    FuturesTradingStatus:
+      type: object
+      required: [indicators, updateTime]
+      properties:
+        indicators: { type: object }
+        updateTime: { type: integer }
     FuturesLeverage:
       type: object
       required: [symbol, leverage, maxNotionalValue]

@@ -134,6 +134,45 @@
         "418": { $ref: "#/components/responses/Banned" }
         "429": { $ref: "#/components/responses/TooMany" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /sapi/v1/simple-earn/flexible/list:
+    get:
+      operationId: earnProducts
+      tags: [Other APIs]
+      summary: "The savings products: always none"
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - { name: asset, in: query, schema: { type: string } }
+        - { name: current, in: query, schema: { type: integer } }
+        - { name: size, in: query, schema: { type: integer } }
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: object } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoSuchKey" }
+        "418": { $ref: "#/components/responses/Banned" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /sapi/v1/simple-earn/flexible/position:
+    get:
+      operationId: earnPositions
+      tags: [Other APIs]
+      summary: "The funds in savings products: always none"
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - { name: asset, in: query, schema: { type: string } }
+        - { name: productId, in: query, schema: { type: string } }
+        - { name: current, in: query, schema: { type: integer } }
+        - { name: size, in: query, schema: { type: integer } }
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: object } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoSuchKey" }
+        "418": { $ref: "#/components/responses/Banned" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /sapi/v1/spot/delist-schedule:
     get:
       operationId: delistSchedule
