@@ -197,7 +197,8 @@ impl Recovery<'_> {
             }
             Outcome::Unclear.because(text).at(lost.entry)
         };
-        let has_waited = evidence.since(self.since.max(evidence.settled)) >= NEXT_STEP_AFTER;
+        let has_waited = evidence.since(self.since.max(evidence.settled))
+            >= NEXT_STEP_AFTER + evidence.case.habits.pause;
         (!evidence.case.has_more_steps || !has_waited)
             .then(|| evidence.after_patience(self.since, finding))
     }

@@ -32,7 +32,9 @@ impl CalmSteps {
     pub(super) fn is_due(&self, setup: &Setup) -> bool {
         let first_order = setup.observer.orders.values().next().map(|it| it.accepted);
         let last = self.begun[..self.done].last().copied().or(first_order);
-        self.are_left(setup) && last.is_some_and(|it| now() >= it + INTERVAL)
+        self.are_left(setup)
+            && last.is_some_and(|it| now() >= it + INTERVAL)
+            && setup.has_had_turn()
     }
 
     /// Tries the next step. Returns true if it is over.

@@ -48,10 +48,11 @@ fn run_simulated<'a>(
     calm: &Scenario,
     progress: &mut Progress,
 ) -> Result<Option<FirstRun<'a>>> {
-    let plan = Plan { timing: Timing::Simulated, ..plan };
+    let mut plan = Plan { timing: Timing::Simulated { pause: 0 }, ..plan };
     let mut standing = None;
     if plan.options.market.is_empty() {
         let Some(run) = run_calm(plan, calm, progress)? else { return Ok(None) };
+        plan.timing = Timing::standing(&run.record);
         if !has_shown_little(&run.record)
             || !run.facts.exits.is_empty()
             || plan.options.market_time == 0

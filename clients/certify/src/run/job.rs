@@ -35,7 +35,8 @@ impl<'a> Plan<'a> {
     /// A scenario that needs a sale gets a moving market, if the bot has only bought at a standing price.
     pub(super) fn for_job(self, job: Job<'_>) -> Plan<'a> {
         let needs_exit = job.scenario.without_base && job.scenario.controls() == Controls::None;
-        let may_search = self.timing == Timing::Simulated && self.options.market_time > 0;
+        let may_search =
+            matches!(self.timing, Timing::Simulated { .. }) && self.options.market_time > 0;
         if needs_exit && may_search && !self.habits.has_exit { self.searching() } else { self }
     }
 }

@@ -13,15 +13,20 @@ use super::exchange::{Exchange, LANE};
 use super::market::Market;
 use super::observer::Observer;
 use super::venue;
+use crate::clock;
 use crate::judge::{Facts, MarketStep, PriceMove, Trace};
 use crate::options::Certify;
-use crate::record::Request;
+use crate::record::{Kind, Request};
 use crate::scenario::{Scenario, WHOLE, rule_name};
 use crate::text::{Millis, now};
 use crate::truth::Order;
 
 /// A bot that has canceled an order this recently may be about to replace it.
 const REQUOTE_TIME: Millis = 1_000;
+/// A market step waits this long for a bot that sends nothing, so that a loop of one minute comes round.
+const LOOP_MAX: Millis = 65_000;
+/// The time from the first request of a reaction to its last.
+const REACTION_TIME: Millis = 2_000;
 
 pub(super) struct Setup {
     // The connections close before the exchange stops.
@@ -101,6 +106,18 @@ impl Setup {
     pub(super) fn keep_market_alive(&mut self) -> Result<()> {
         let connected = self.observer.record.first().map_or(Millis::MAX, |it| it.time);
         self.market.keep_alive(now().saturating_sub(connected))
+    }
+
+    /// Whether the bot has had the chance to react to the last market step. Only simulated time is cheap enough to wait
+    /// for a slow loop.
+    pub(super) fn has_had_turn(&self) -> bool {
+        let Some((step, _)) = self.market_steps.last().filter(|_| clock::is_simulated()) else {
+            return true;
+        };
+        let record = &self.observer.record;
+        let since_step = &record[record.partition_point(|entry| entry.time < *step)..];
+        let first = since_step.iter().find(|entry| matches!(entry.kind, Kind::Request(_)));
+        now() >= first.map_or(step + LOOP_MAX, |entry| entry.time + REACTION_TIME)
     }
 
     pub(super) fn trace(&self) -> Trace {

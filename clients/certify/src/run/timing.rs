@@ -1,5 +1,7 @@
 //! The timeouts and the length of a run: on the real clock, on simulated time, and in a market that moves.
 
+use std::ops::RangeInclusive;
+
 use crate::judge::TIMING_NOISE;
 use crate::options::Certify;
 use crate::record::{Entry, Kind, Request};
@@ -7,13 +9,18 @@ use crate::text::Millis;
 
 /// On simulated time, a run waits this long for a bot that may still send a doubtful order again.
 const RESEND_TIME: Millis = 300_000;
+/// A shorter pause between requests is small beside the patience, and may only be the time between two market steps.
+const SLOW_LOOP: Millis = 10_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Timing {
     /// On the real clock. A run ends as soon as it is decided.
     Real,
     /// The same on simulated time.
-    Simulated,
+    Simulated {
+        /// The longest time between two of the bot's requests, if it has a slow loop. Otherwise 0.
+        pause: Millis,
+    },
     /// The market moves until the bot has sent its entry and its exit.
     Search,
     /// The market moves as in the search, and all runs last equally long, so that they meet the same signals.
@@ -25,6 +32,12 @@ pub(super) enum Timing {
 }
 
 impl Timing {
+    /// The timing at a standing price, for a bot with this record of `calm`.
+    pub(super) fn standing(record: &[Entry]) -> Timing {
+        let pause = longest_pause(record, 0..=Millis::MAX);
+        Timing::Simulated { pause: if pause < SLOW_LOOP { 0 } else { pause } }
+    }
+
     /// Returns `None` if the search has found no order.
     pub(super) fn after_search(
         record: &[Entry],
@@ -33,11 +46,7 @@ impl Timing {
     ) -> Option<Timing> {
         let first_order = orders(record).next().map(|(time, _)| time);
         let last_order = exit_time(record).or(first_order)?;
-        let requests = record
-            .iter()
-            .filter(|entry| matches!(entry.kind, Kind::Request(_)) && entry.time <= last_order);
-        let times = Vec::from_iter(requests.map(|entry| entry.time));
-        let pause = times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).max().unwrap_or(0);
+        let pause = longest_pause(record, 0..=last_order);
         let reaction = Timing::Moving { length: 0, pause }.patience(options);
         Some(Timing::Moving {
             length: last_order.saturating_sub(started) + reaction + pause,
@@ -57,7 +66,7 @@ impl Timing {
     /// The time that a step waits for its condition.
     pub(super) fn step_timeout(self, options: &Certify) -> Millis {
         match self {
-            Timing::Real | Timing::Simulated => self.patience(options),
+            Timing::Real | Timing::Simulated { .. } => self.patience(options),
             Timing::Search => options.market_time.max(self.patience(options)),
             Timing::Moving { length, .. } => length,
         }
@@ -69,8 +78,23 @@ impl Timing {
     }
 
     pub(super) fn pause(self) -> Millis {
-        if let Timing::Moving { pause, .. } = self { pause } else { 0 }
+        match self {
+            Timing::Simulated { pause } | Timing::Moving { pause, .. } => pause,
+            Timing::Real | Timing::Search => 0,
+        }
     }
+
+    pub(super) fn is_standing(self) -> bool {
+        matches!(self, Timing::Real | Timing::Simulated { .. })
+    }
+}
+
+/// The longest time between two requests of this period.
+fn longest_pause(record: &[Entry], period: RangeInclusive<Millis>) -> Millis {
+    let requests = record.iter().filter(|entry| matches!(entry.kind, Kind::Request(_)));
+    let times =
+        Vec::from_iter(requests.map(|entry| entry.time).filter(|time| period.contains(time)));
+    times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).max().unwrap_or(0)
 }
 
 /// The requests that place an order, each with its time.

@@ -206,8 +206,7 @@ impl<'a> Trial<'a> {
 
     /// In a moving market, the time that can be skipped at once, if the bot has long been silent.
     fn quiet_interval(&self) -> Option<Millis> {
-        if matches!(self.plan.timing, Timing::Real | Timing::Simulated) || self.connected.is_none()
-        {
+        if self.plan.timing.is_standing() || self.connected.is_none() {
             return None;
         }
         let is_recent = |time: Millis, span: Millis| now() < time + span;
@@ -230,7 +229,7 @@ impl<'a> Trial<'a> {
     fn has_ended(&mut self) -> Result<bool> {
         let elapsed = now() - self.started;
         match self.plan.timing {
-            Timing::Real | Timing::Simulated => self.is_complete(),
+            Timing::Real | Timing::Simulated { .. } => self.is_complete(),
             Timing::Moving { length, .. } => Ok(self.is_complete()? && elapsed >= length),
             Timing::Search => {
                 let is_complete = self.is_complete()?;
@@ -296,6 +295,7 @@ impl<'a> Trial<'a> {
             orders.values().all(|it| Some(it.accepted.saturating_sub(TIMING_NOISE)) < first_order);
         match role {
             Role::LastControl(steps) => Ok(!group.needs_more(steps, length)),
+            _ if !self.setup.has_had_turn() => Ok(false),
             Role::Calm
                 if has_ordered_once && length.since_start < SCHEDULE_TIME.min(self.patience) =>
             {
