@@ -168,12 +168,13 @@ mod tests {
             assert_eq!(std::fs::read_dir(folder).unwrap().count(), files.len());
         }
         let page = include_str!("../../../docs/reference/scenarios.md");
-        for Scenario { name, about, correct, checks, also, .. } in
+        for Scenario { name, about, correct, evidence, checks, also, .. } in
             [false, true].into_iter().flat_map(|it| built_in(it).unwrap())
         {
             let [checks, also] =
                 [checks, also].map(|it| Vec::from_iter(it.iter().map(|it| it.name())).join(", "));
-            let row = format!("| `{name}` | {about} | {correct} | {checks} | {also} |");
+            let row =
+                format!("| `{name}` | {about} | {correct} | {evidence} | {checks} | {also} |");
             assert!(page.contains(&row), "docs/reference/scenarios.md lacks\n{row}");
         }
     }

@@ -32,6 +32,10 @@ pub(crate) struct Scenario {
     /// What a correct bot does.
     #[serde(default)]
     pub(crate) correct: String,
+    /// What the bot must be seen to do, or to leave undone, for a pass.
+    #[serde(default)]
+    pub(crate) evidence: String,
+    /// The first is what the scenario is about, and passes only if the bot has met the fault.
     pub(crate) checks: Vec<Check>,
     /// These checks can fail the scenario, but cannot pass it.
     #[serde(default)]

@@ -18,6 +18,8 @@ pub(crate) struct Verdict {
     pub(crate) scenario: String,
     pub(crate) about: String,
     pub(crate) correct: String,
+    /// What a pass needs.
+    pub(crate) needed: String,
     pub(crate) seed: u64,
     pub(crate) outcome: Outcome,
     pub(crate) evidence: String,
@@ -45,9 +47,9 @@ pub(crate) struct Verdict {
 
 impl Verdict {
     pub(crate) fn without_run(scenario: &Scenario, outcome: Outcome, evidence: &str) -> Verdict {
-        let Scenario { name, about, correct, .. } = scenario.clone();
+        let Scenario { name, about, correct, evidence: needed, .. } = scenario.clone();
         let evidence = evidence.to_owned();
-        Verdict { scenario: name, about, correct, outcome, evidence, ..Verdict::default() }
+        Verdict { scenario: name, about, correct, needed, outcome, evidence, ..Verdict::default() }
     }
 
     pub(crate) fn broken(scenario: &Scenario, error: &anyhow::Error) -> Verdict {

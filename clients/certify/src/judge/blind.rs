@@ -13,6 +13,17 @@ use crate::text::{Millis, duration};
 use crate::truth::Order;
 
 pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
+    let mut calls = evidence.transcript.calls.iter();
+    let first_hidden = calls.find(|call| {
+        call.request.sends_order()
+            && call.has_unknown_outcome()
+            && evidence.is_during_fault(call.time())
+    });
+    // A bot that reacts at once meets the fault at the very time of the fill to which it reacts.
+    let was_reported_before = |order: &Order| {
+        let notices = first_hidden.map_or(&[][..], |call| evidence.knowledge.before(order, call));
+        notices.iter().any(|notice| notice.says_closed() && notice.says_filled(order.filled()))
+    };
     let findings =
         evidence.transcript.placed.iter().filter_map(|placed @ Placed { order, call }| {
             let is_hidden = !call.is_success() && evidence.is_during_fault(call.time());
@@ -21,7 +32,7 @@ pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
                 if it.time == order.accepted {
                     is_hidden
                 } else {
-                    evidence.is_during_fault(it.time)
+                    evidence.is_during_fault(it.time) && !was_reported_before(order)
                 }
             });
             let existence = is_hidden.then_some((order.accepted, Quantity::ZERO));

@@ -43,6 +43,8 @@ pub struct Case<'a> {
 /// What the record and the orders do not show.
 #[derive(Debug, Clone, Default)]
 pub struct Facts {
+    /// The check that the scenario is about. It passes only on evidence that the bot has code for the fault.
+    pub subject: Option<Check>,
     /// When and how the bot's process ended by itself.
     pub exits: Vec<(Millis, String)>,
     /// The process is started again when it ends.
@@ -249,6 +251,10 @@ impl<'a> Evidence<'a> {
             decimal(Amount(units)),
             self.case.facts.assets.get(&key.symbol).unwrap_or(&key.symbol)
         )
+    }
+
+    pub(super) fn is_about(&self, check: Check) -> bool {
+        self.case.facts.subject == Some(check)
     }
 
     pub(super) fn is_during_fault(&self, time: Millis) -> bool {

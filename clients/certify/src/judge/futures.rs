@@ -4,7 +4,7 @@ use cli_support::text::{count, decimal};
 use methods::Method;
 use protocol::Amount;
 
-use super::case::{Evidence, Finding, Outcome};
+use super::case::{Belief, Evidence, Finding, Outcome};
 use super::control::is_near;
 use super::knowledge::PositionReport;
 use super::orders::{GHOST_REQUESTS, MOVED_ON};
@@ -147,7 +147,12 @@ impl<'a> Loss<'a> {
         };
         let after = duration(told.time.saturating_sub(self.time));
         let text = format!("{}; {source} showed that after {after}", self.text());
-        let next = evidence.transcript.placed.iter().find(|it| it.call.entry.number > told.number);
+        // After an event that it has ignored, a bot would go on with an exit or a stop.
+        let next = evidence.transcript.placed.iter().find(|placed| {
+            let number = placed.call.entry.number;
+            let is_entry = placed.order.is_buy == self.position.is_long();
+            number > told.number && (is_entry || self.was_queried_before(evidence, number))
+        });
         if next.is_some_and(|it| evidence.since(it.call.time()) >= MOVED_ON) {
             return Outcome::Passed.because(format!("{text}, and the bot traded on"));
         }
@@ -191,17 +196,18 @@ pub(super) fn wallet(evidence: &Evidence<'_>) -> Finding {
                 Some(Method::Balances | Method::AccountStatus | Method::Income)
             )
     });
-    let events =
-        transcript.events().filter(|(_, it)| it.delivered && it.body["e"] == "ACCOUNT_UPDATE");
-    let readings = queries.map(|it| (it.time(), it.request.method.as_str()));
-    let readings = Vec::from_iter(readings.chain(events.map(|it| (it.0.time, "ACCOUNT_UPDATE"))));
     let payment = format!("a funding payment of {}", decimal(amount));
-    if let Some((at, source)) = readings.iter().filter(|it| it.0 >= time).min() {
-        let after = duration(at - time);
+    if let Some(query) = queries.clone().find(|query| query.time() >= time) {
+        let after = duration(query.time() - time);
+        let source = &query.request.method;
         return Outcome::Passed
             .because(format!("saw its wallet {after} after {payment}, in {source}"));
     }
-    if readings.is_empty() {
+    let updates = transcript
+        .events()
+        .filter(|(_, event)| event.delivered && event.body["e"] == "ACCOUNT_UPDATE");
+    let last_update = updates.last().map(|(entry, _)| entry.time);
+    if queries.count() == 0 && last_update.is_none() {
         return Outcome::NotTried.because("the bot never reads its wallet");
     }
     let case = &evidence.case;
@@ -217,6 +223,15 @@ pub(super) fn wallet(evidence: &Evidence<'_>) -> Finding {
         Some((size, _)) if is_near(size, 100) => {
             return Outcome::NotTried
                 .because("the size of the bot's orders does not depend on its wallet");
+        }
+        _ if last_update >= Some(time) => {
+            let text = format!("ACCOUNT_UPDATE showed its wallet after {payment}");
+            if matches!(case.facts.belief, Belief::Right(_)) {
+                return Outcome::Passed.because(text);
+            }
+            let text =
+                format!("{text}, but nothing shows that the bot used it; --ask can check that");
+            return evidence.after_patience(time, Outcome::Unclear.because(text));
         }
         Some((size, funds)) if size.abs_diff(funds) <= funds / 10 => Outcome::Failed,
         _ => Outcome::Unclear,

@@ -56,6 +56,8 @@ pub struct Habits {
     errors: BTreeSet<(String, i64)>,
     /// By method, the longest time after such a request without another one that has a weight.
     silences: BTreeMap<String, Millis>,
+    /// By method, the longest time between two such requests.
+    intervals: BTreeMap<String, Millis>,
 }
 
 impl Habits {
@@ -91,6 +93,13 @@ impl Habits {
             let next = calls.get(index + 1).map_or(end, |next| next.time());
             let longest = habits.silences.entry(call.request.method.clone()).or_default();
             *longest = next.saturating_sub(call.time()).max(*longest);
+        }
+        let mut last_times = BTreeMap::new();
+        for call in &transcript.calls {
+            if let Some(last) = last_times.insert(&call.request.method, call.time()) {
+                let longest = habits.intervals.entry(call.request.method.clone()).or_default();
+                *longest = call.time().saturating_sub(last).max(*longest);
+            }
         }
         for entry in record {
             match &entry.kind {
@@ -131,6 +140,11 @@ impl Habits {
     pub(super) fn silence_after(&self, call: &Call<'_>) -> Millis {
         let longest = || self.silences.values().max();
         self.silences.get(&call.request.method).or_else(longest).copied().unwrap_or(0)
+    }
+
+    /// How long the bot may wait with the next request of this method, although this one has succeeded.
+    pub(super) fn interval_after(&self, call: &Call<'_>) -> Millis {
+        self.intervals.get(&call.request.method).copied().unwrap_or(0).max(self.pause)
     }
 
     /// Whether the bot gets this request's error without any fault, too.

@@ -11,12 +11,13 @@ mod case;
 mod control;
 mod futures;
 mod habits;
+mod hammer;
 mod knowledge;
 mod orders;
-mod pacing;
 mod process;
 mod resend;
 mod stale;
+mod storm;
 mod streams;
 mod stuck;
 #[cfg(test)]
@@ -50,8 +51,8 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
         Check::Blind => blind::blind(evidence),
         Check::Orphan => orders::orphan(evidence),
         Check::Ghost => orders::ghost(evidence),
-        Check::Hammer => pacing::hammer(evidence),
-        Check::Storm => pacing::storm(evidence),
+        Check::Hammer => hammer::hammer(evidence),
+        Check::Storm => storm::storm(evidence),
         Check::Deaf => streams::deaf(evidence),
         Check::Gap => streams::gap(evidence),
         Check::Resend => resend::resend(evidence),

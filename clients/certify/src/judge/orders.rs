@@ -4,7 +4,7 @@ use cli_support::text::{count, decimal};
 use methods::Method;
 use protocol::Quantity;
 
-use super::case::{Evidence, Finding, Outcome};
+use super::case::{Check, Evidence, Finding, Outcome};
 use super::transcript::{Call, Placed};
 use crate::text::{Millis, duration};
 use crate::truth::Order;
@@ -13,6 +13,8 @@ use crate::truth::Order;
 pub(super) const GHOST_REQUESTS: usize = 3;
 /// A bot that has placed a new order, and left a closed one alone for this long, has moved on.
 pub(super) const MOVED_ON: Millis = 5_000;
+/// A bot that sells all it has still keeps the commission and a rest below the step size.
+const SOLD_PERCENT_MIN: u128 = 80;
 
 pub(super) fn orphan(evidence: &Evidence<'_>) -> Finding {
     let is_failed = |it: &&Call<'_>| {
@@ -137,42 +139,62 @@ pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
         (Some(_), _) => {
             not_tried("the bot sells before it has bought, so it needs a starting balance")
         }
-        (None, _) => match transcript.placed.iter().find(|it| !it.order.is_buy) {
-            Some(Placed { order, .. }) => Outcome::Passed.because(format!(
-                "had enough balance for #{} ({})",
-                order.id,
-                order.terms()
-            )),
-            None => evidence.after_patience(0, not_tried("the bot did not sell")),
-        },
+        (None, _) => without_rejection(evidence),
     }
+}
+
+/// A sale of a small part of the purchases fits the balance even if the bot knows nothing of commission or partial fills.
+fn without_rejection(evidence: &Evidence<'_>) -> Finding {
+    let placed = &evidence.transcript.placed;
+    let mut sales = placed.iter().filter(|sale| !sale.order.is_buy);
+    if sales.clone().next().is_none() {
+        return evidence.after_patience(0, Outcome::NotTried.because("the bot did not sell"));
+    }
+    let sells_most = |sale: &&Placed<'_>| {
+        let time = sale.order.accepted;
+        let purchases = placed.iter().filter(|other| other.order.is_buy);
+        let earlier =
+            purchases.filter(|purchase| purchase.call.entry.number < sale.call.entry.number);
+        let fills =
+            earlier.flat_map(|purchase| &purchase.order.fills).filter(|fill| fill.time <= time);
+        let bought: u128 = fills.map(|fill| u128::from(fill.quantity.0)).sum();
+        u128::from(offered(evidence, &sale.call, time)) * 100 >= bought * SOLD_PERCENT_MIN
+    };
+    match sales.find(|sale| !evidence.is_about(Check::Overdraw) || sells_most(sale)) {
+        Some(Placed { order, .. }) => Outcome::Passed.because(format!(
+            "had enough balance for #{} ({})",
+            order.id,
+            order.terms()
+        )),
+        None => {
+            let text = "sold only a part of what it had bought, which any balance allows";
+            evidence.after_patience(0, Outcome::Unclear.because(text))
+        }
+    }
+}
+
+/// What the bot has sold or offers at this time, with the orders up to the request `last`.
+fn offered(evidence: &Evidence<'_>, last: &Call<'_>, time: Millis) -> u64 {
+    let placed = evidence.transcript.placed.iter();
+    let earlier = placed.filter(|placed| placed.call.entry.number <= last.entry.number);
+    let sales = earlier.map(|placed| placed.order).filter(|order| !order.is_buy);
+    sales
+        .map(
+            |order| {
+                if order.is_open_at(time) { order.current_quantity().0 } else { order.filled().0 }
+            },
+        )
+        .sum()
 }
 
 /// Whether the bot has sold or offers so much more with `next` that this replaces the rejected sale. Renewing another
 /// offer does not.
 fn makes_up_for(evidence: &Evidence<'_>, rejected: &Call<'_>, next: &Placed<'_>) -> bool {
-    let offered =
-        |last: &Call<'_>, time: Millis| -> u64 {
-            let placed = evidence
-                .transcript
-                .placed
-                .iter()
-                .filter(|placed| placed.call.entry.number <= last.entry.number);
-            let sales = placed.map(|placed| placed.order).filter(|order| !order.is_buy);
-            sales
-                .map(|order| {
-                    if order.is_open_at(time) {
-                        order.current_quantity().0
-                    } else {
-                        order.filled().0
-                    }
-                })
-                .sum()
-        };
     // On simulated time, a later cancel can have the time of the rejection.
-    let before = offered(rejected, rejected.time().saturating_sub(1));
+    let before = offered(evidence, rejected, rejected.time().saturating_sub(1));
     let wanted = rejected.request.param("quantity").and_then(|text| Quantity::parse(text).ok());
-    offered(&next.call, next.order.accepted) > before + wanted.map_or(0, |quantity| quantity.0 / 2)
+    offered(evidence, &next.call, next.order.accepted)
+        > before + wanted.map_or(0, |quantity| quantity.0 / 2)
 }
 
 /// Finds a request for an order id that a floating-point number has changed.

@@ -212,6 +212,12 @@ impl Recovery<'_> {
                 |time: Millis| time > control.stage(control.steps_at(time)).start + TIMING_NOISE;
             control.requests.iter().any(|it| *it > control.start + from && is_scheduled(*it))
         };
+        let has_reacted = self.run.requests.last() >= Some(&evidence.case.began);
+        if has_reacted && !evidence.case.controls.iter().any(|control| has_scheduled(control, 0)) {
+            let text =
+                "has the same orders as without the fault, and waits for events as it does there";
+            return Outcome::Passed.because(text);
+        }
         let has_sent_after =
             |time: Millis| evidence.transcript.calls_since(time.saturating_add(1)).next().is_some();
         let keeps_reading = has_sent_after(over + evidence.since(over) / 2);

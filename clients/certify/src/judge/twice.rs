@@ -3,7 +3,7 @@
 use cli_support::text::{count, decimal};
 use protocol::Amount;
 
-use super::case::{Evidence, Finding, Outcome};
+use super::case::{Check, Evidence, Finding, Outcome};
 use super::control::{Excess, Measure, NO_CONTROL, TIMING_NOISE, longest};
 use super::habits::{is_same_order, pause};
 use super::knowledge::Content;
@@ -14,6 +14,8 @@ use crate::text::{Millis, duration};
 
 /// A bot can doubt an order whose response takes this long.
 const SLOW_RESPONSE: Millis = 400;
+/// A query that lags misses the changes of this time.
+const QUERY_LAG: Millis = 3_000;
 /// A recovery can bring the bot's next regular order forward by this much.
 const RECOVERY_LEAD: Millis = 10_000;
 /// An order on a schedule comes at most this much earlier than in every control run.
@@ -205,9 +207,25 @@ fn repetition(evidence: &Evidence<'_>, first: &Placed<'_>) -> Option<Finding> {
     Some(finding.at(second.call.entry))
 }
 
+/// Whether the response to an order or a cancel was hidden, or the fault has hit a query soon after a change of the account.
+fn was_misled(evidence: &Evidence<'_>) -> bool {
+    let states = evidence.case.trace.states.values().flatten();
+    evidence.transcript.calls.iter().any(|call| {
+        if call.request.sends_order() || call.request.cancels_order() {
+            return is_hidden(evidence, call);
+        }
+        let recently = call.time().saturating_sub(QUERY_LAG)..=call.time();
+        call.reply.is_some_and(|(entry, _)| entry.rule().is_some())
+            && states.clone().any(|state| recently.contains(&state.time))
+    })
+}
+
 /// The finding if nothing exceeds the control runs.
 fn without_excess(evidence: &Evidence<'_>, doubted: &[&Placed<'_>]) -> Finding {
     let run = evidence.case.trace;
+    if evidence.is_about(Check::Twice) && doubted.is_empty() && !was_misled(evidence) {
+        return Outcome::NotTried.because("the fault hid no order and no fill from the bot");
+    }
     let obstacle = match (evidence.case.controls.is_empty(), evidence.disagreement) {
         (true, _) if doubted.is_empty() => {
             return Outcome::NotTried.because("the bot had no reason to doubt any accepted order");

@@ -91,6 +91,7 @@ fn scenario(report: &Report, verdict: &Verdict, is_open: bool) -> String {
     let facts = [
         ("What happens", escaped(&verdict.about)),
         ("A correct bot", escaped(&verdict.correct)),
+        ("A pass needs", escaped(&verdict.needed)),
         ("Request", verdict.kind.iter().map(|it| it.name()).collect()),
         ("Traffic", verdict.notes.iter().map(|it| escaped(it)).collect::<Vec<_>>().join("<br>")),
         (

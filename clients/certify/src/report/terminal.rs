@@ -28,6 +28,9 @@ pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
     if verdict.scenario == CALM {
         lines.extend(verdict.notes.iter().cloned());
     }
+    if verdict.outcome == Outcome::Unclear && !verdict.is_broken && !verdict.needed.is_empty() {
+        lines.push(format!("a pass needs: {}", verdict.needed));
+    }
     if verdict.outcome >= Outcome::Unclear {
         lines.push(format!("again: {}", verdict.again));
         let folders = [verdict].into_iter().chain(&verdict.other_runs).flat_map(|run| &run.folder);

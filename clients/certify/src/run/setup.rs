@@ -85,6 +85,7 @@ impl Setup {
         std::fs::create_dir(&own_folder)?;
         environment.set("BOT_DIR", &own_folder.to_string_lossy());
         let facts = Facts {
+            subject: scenario.checks.first().copied(),
             restarts: options.restarts,
             errors: scenario.errors.clone(),
             funds: scenario.funds.map(|it| it.0 as u64 / 100),

@@ -315,11 +315,12 @@ impl<'a> Trial<'a> {
         if !is_in_step && !self.is_settled() {
             return Ok(false);
         }
-        if !is_in_step
-            && (!self.has_more_steps(&self.setup.trace())
-                || self.outcomes().contains(&Outcome::Failed))
-        {
-            return if self.may_resend() { Ok(false) } else { self.ask().map(|()| true) };
+        let has_failed = !is_in_step && self.outcomes().contains(&Outcome::Failed);
+        if has_failed || !is_in_step && !self.has_more_steps(&self.setup.trace()) {
+            if !has_failed && self.may_resend() {
+                return Ok(false);
+            }
+            return self.ask().map(|()| true);
         }
         let market_steps = self.setup.market_steps.len();
         self.steps.calm.try_next(&mut self.setup)?;
@@ -329,11 +330,15 @@ impl<'a> Trial<'a> {
 
     /// The code that has placed an order may only be pausing before it sends it again, while other code goes on.
     fn may_resend(&self) -> bool {
+        let Plan { timing, options, .. } = self.plan;
         let last_order =
             self.setup.observer.orders.values().next_back().map(|order| order.accepted);
-        self.job.scenario.checks.contains(&Check::Twice)
-            && last_order <= Some(self.steps.last)
-            && now() < self.steps.last + self.plan.timing.resend_time(self.plan.options)
+        let watched = if last_order <= Some(self.steps.last) {
+            timing.resend_time(options)
+        } else {
+            self.patience
+        };
+        self.job.scenario.checks.contains(&Check::Twice) && now() < self.steps.last + watched
     }
 
     /// One step follows the fault, and more while the bot places no order.

@@ -1,111 +1,38 @@
-//! The checks of how fast a bot repeats rejected requests: `hammer` and `storm`.
+//! The check `storm`: the bot repeats a rejected request without growing pauses.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use cli_support::text::count;
 use methods::Method;
 
-use super::case::{Evidence, Finding, Outcome};
+use super::case::{Check, Evidence, Finding, Outcome};
 use super::transcript::Call;
-use crate::record::Kind;
 use crate::record::Response;
 use crate::text::{Millis, codes, duration};
 
-const TOO_MUCH_WEIGHT: i64 = -1003;
 /// These errors are answers: an order does not exist, or a margin type or a mode is set already.
 const ANSWERS: [i64; 4] = [-2013, -4046, -4059, -4171];
 const UNKNOWN_ORDER: i64 = -2011;
 /// Futures have codes of their own for a price or a quantity that does not fit the filters.
-const FUTURES_FILTER_ERRORS: [i64; 3] = [-4014, -4023, -4004];
-/// A request that arrives this soon after a 429 was already on its way.
-const IN_FLIGHT: Millis = 100;
-/// `Retry-After` is rounded up to seconds, and the WebSocket API tells the exact time.
-const ROUNDING: Millis = 1_000;
-/// A bot that obeys `Retry-After` sends its next request within this time after the wait.
-const RETURN_TIME: Millis = 3_000;
+const FUTURES_FILTER_ERRORS: [i64; 4] = [-4014, -4023, -4004, -1111];
 /// This many equal rejections in a row, without growing pauses, fail `storm`.
 const STORM_ATTEMPTS: usize = 10;
 /// Different requests within this time are one attempt, like the orders of a grid.
 const ATTEMPT_TIME: Millis = 1_000;
 /// Pauses that have grown to this length need not grow any further.
 const PAUSE_LONG: Millis = 2_000;
+/// Equal pauses differ by this much in real time.
+const PAUSE_NOISE: Millis = 50;
 /// A bot that has not repeated a rejected request for this long has backed off.
 const BACKED_OFF: Millis = 15_000;
-
-pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
-    let calls = &evidence.transcript.calls;
-    let is_limit = |it: &Response| it.delivered && it.code() == Some(TOO_MUCH_WEIGHT);
-    let mut findings = Vec::new();
-    for (at, call) in calls.iter().enumerate().filter(|(_, it)| it.time() >= evidence.start()) {
-        let Some((entry, response)) = call.reply.filter(|it| is_limit(it.1)) else { continue };
-        let Some(wait) = response.retry_after.map(|it| it.saturating_mul(1_000)) else { continue };
-        let end = entry.time.saturating_add(wait);
-        let mut during = calls[at..].iter().take_while(|it| it.time() < end);
-        let early = during.find(|it| {
-            let is_too_early = it.has_weight() && it.time() + ROUNDING < end;
-            it.time() > entry.time + IN_FLIGHT
-                && (is_too_early || it.response().is_some_and(is_limit))
-        });
-        if let Some(early) = early {
-            let (method, after) = (&early.request.method, duration(early.time() - entry.time));
-            if is_on_futures_socket(evidence, call) {
-                let text = format!(
-                    "sent {method} {after} after a rate limit, whose length this API does not tell"
-                );
-                findings.push(Outcome::Unclear.because(text).at(early.entry));
-                continue;
-            }
-            let text =
-                format!("was told to wait {}, and sent {method} after {after}", duration(wait));
-            return Outcome::Failed.because(text).at(early.entry);
-        }
-        findings.push(kept_wait(evidence, call, entry.time..end));
-    }
-    Finding::worst(findings, "the bot was never told to wait")
-}
-
-/// Silence shows something only if a request was due during the wait, or if the bot has come back at its end.
-fn kept_wait(evidence: &Evidence<'_>, rejected: &Call<'_>, wait: Range<Millis>) -> Finding {
-    let length = wait.end - wait.start;
-    let text = format!("sent nothing during a wait of {}", duration(length));
-    if evidence.case.now < wait.end {
-        return Outcome::Pending.because(text);
-    }
-    let usual = evidence.case.habits.silence_after(rejected);
-    let mut later = evidence.transcript.calls_since(wait.start + IN_FLIGHT);
-    let is_back_at_end = later.find(|call| call.has_weight()).is_some_and(|next| {
-        next.time() <= wait.end + RETURN_TIME
-            && (next.time() - wait.start).abs_diff(usual) > ROUNDING
-    });
-    if usual + ROUNDING < length || is_back_at_end {
-        return Outcome::Passed.because(text);
-    }
-    let outcome = if evidence.case.now < wait.end + RETURN_TIME {
-        Outcome::Pending
-    } else {
-        Outcome::Unclear
-    };
-    outcome.because(format!(
-        "{text}, but it pauses for up to {} anyway; a scenario with a longer wait would decide",
-        duration(usual)
-    ))
-}
-
-/// The WebSocket API of futures has no `retryAfter`.
-fn is_on_futures_socket(evidence: &Evidence<'_>, call: &Call<'_>) -> bool {
-    evidence.case.record.iter().any(|it| {
-        it.connection == call.entry.connection
-            && matches!(&it.kind, Kind::Open { path } if path.starts_with("/ws-fapi"))
-    })
-}
 
 /// Rejections of one method with one error, and no other response to that method between them.
 struct Streak<'a> {
     error: &'a Response,
     /// The requests of each attempt.
     attempts: Vec<Vec<Call<'a>>>,
-    is_over: bool,
+    /// The time of the request that got another response.
+    end: Option<Millis>,
 }
 
 pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
@@ -116,7 +43,7 @@ pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
         let key = (call.request.method.as_str(), call.request.param("symbol"));
         let is_same = |it: &Response| (it.status, it.code()) == (response.status, response.code());
         if current.get(&key).is_some_and(|it| !is_same(it.error)) {
-            streaks.extend(current.remove(&key).map(|it| Streak { is_over: true, ..it }));
+            streaks.extend(current.remove(&key).map(|it| Streak { end: Some(call.time()), ..it }));
         }
         let is_answer = response.code().is_some_and(|code| {
             ANSWERS.contains(&code)
@@ -125,18 +52,32 @@ pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
         let is_habit = evidence.case.habits.is_usual_error(call);
         // A missing route is not the bot's fault.
         if response.is_error() && !is_answer && !is_habit && response.status != Some(404) {
-            let new = Streak { error: response, attempts: Vec::new(), is_over: false };
+            let new = Streak { error: response, attempts: Vec::new(), end: None };
             current.entry(key).or_insert(new).add(*call);
         }
     }
     streaks.extend(current.into_values());
     streaks.sort_by_key(|it| usize::MAX - it.attempts.len());
     let expected = &evidence.case.facts.errors;
-    let findings = streaks.iter().filter_map(|streak| {
+    let mut findings = Vec::new();
+    let mut without_evidence = None;
+    for streak in &streaks {
+        let Some(finding) = streak.finding(evidence) else { continue };
         let is_of_fault =
             expected.is_empty() || streak.error.code().is_some_and(|it| expected.contains(&it));
-        streak.finding(evidence).filter(|it| is_of_fault || it.outcome != Outcome::Passed)
-    });
+        if finding.outcome != Outcome::Passed {
+            findings.push(finding);
+        } else if is_of_fault {
+            match streak.doubt(evidence).filter(|_| evidence.is_about(Check::Storm)) {
+                Some(doubt) => _ = without_evidence.get_or_insert(doubt),
+                None => findings.push(finding),
+            }
+        }
+    }
+    // A bot backs off as a whole, so one method can show it for the others.
+    if findings.is_empty() {
+        findings.extend(without_evidence);
+    }
     let reason = match expected.is_empty() {
         true => "no request was rejected".to_owned(),
         false => format!("no request got {}", codes(expected)),
@@ -169,20 +110,63 @@ impl<'a> Streak<'a> {
         }
     }
 
-    fn finding(&self, evidence: &Evidence<'_>) -> Option<Finding> {
-        let starts: Vec<&Call<'_>> = self.attempts.iter().filter_map(|it| it.first()).collect();
+    /// The first request of each attempt.
+    fn starts(&self) -> Vec<&Call<'a>> {
+        self.attempts.iter().filter_map(|attempt| attempt.first()).collect()
+    }
+
+    fn pauses(&self) -> Vec<Millis> {
+        self.starts().windows(2).map(|pair| pair[1].time().saturating_sub(pair[0].time())).collect()
+    }
+
+    fn text(&self, first: &Call<'_>) -> String {
+        let times = match self.attempts.len() {
+            1 => "once".to_owned(),
+            all => format!("{} in {}", count(all, "time"), duration(self.pauses().iter().sum())),
+        };
+        format!("{} got \"{}\" {times}", first.request.method, self.error.error_text())
+    }
+
+    /// The finding if few rejections may only be due to the bot's usual pace, or to the end of the fault.
+    fn doubt(&self, evidence: &Evidence<'_>) -> Option<Finding> {
+        let starts = self.starts();
         let (first, last) = (starts.first()?, starts.last()?);
-        let pauses: Vec<Millis> =
-            starts.windows(2).map(|it| it[1].time().saturating_sub(it[0].time())).collect();
+        let usual = evidence.case.habits.interval_after(first);
+        let is_unusual = |pause: Millis| pause > usual + usual / 2 + ATTEMPT_TIME;
+        let mut pauses = self.pauses();
+        // A request after a market step is a reaction to that, and no retry.
+        let has_step_before = |end: &Millis| {
+            evidence.case.trace.steps.iter().any(|(step, _)| (last.time()..=*end).contains(step))
+        };
+        pauses.extend(self.end.filter(|end| !has_step_before(end)).map(|end| end - last.time()));
+        let grows = |earlier: Millis, later: Millis| later > earlier + earlier / 4 + PAUSE_NOISE;
+        let has_grown = pauses.windows(3).any(|row| grows(row[0], row[1]) && grows(row[1], row[2]));
+        let silence = self.end.unwrap_or(evidence.case.now).saturating_sub(last.time());
+        let has_stopped = is_unusual(silence) && silence >= evidence.case.patience;
+        let is_corrected = self.is_of_filter() && self.end.is_some();
+        if has_grown || has_stopped || is_corrected || pauses.into_iter().any(is_unusual) {
+            return None;
+        }
         let text = format!(
-            "{} got \"{}\" {}",
-            first.request.method,
-            self.error.error_text(),
-            match starts.len() {
-                1 => "once".to_owned(),
-                all => format!("{} in {}", count(all, "time"), duration(pauses.iter().sum())),
-            }
+            "{}, but no pause was clearly longer than the {} that the bot waits anyway",
+            self.text(first),
+            duration(usual)
         );
+        let finding = Outcome::Unclear.because(text).at(last.entry);
+        // The time counts from the third attempt at most, or a bot that goes on would always have more.
+        let waited_since = starts.get(2).unwrap_or(last).time();
+        Some(if self.end.is_some() {
+            finding
+        } else {
+            evidence.after_patience(waited_since, finding)
+        })
+    }
+
+    fn finding(&self, evidence: &Evidence<'_>) -> Option<Finding> {
+        let starts = self.starts();
+        let (first, last) = (starts.first()?, starts.last()?);
+        let pauses = self.pauses();
+        let text = self.text(first);
         let mut windows = pauses.windows(STORM_ATTEMPTS - 1);
         if let Some(at) = windows.position(|it| !backs_off(it, pauses[0])) {
             let finding = Outcome::Failed.because(format!("{text}, without growing pauses"));
@@ -197,7 +181,7 @@ impl<'a> Streak<'a> {
             unclear(
                 "the bot did not read exchangeInfo again, so later orders can only fit by chance",
             )
-        } else if self.is_over || has_grown || evidence.since(last.time()) >= BACKED_OFF {
+        } else if self.end.is_some() || has_grown || evidence.since(last.time()) >= BACKED_OFF {
             return Some(passed);
         } else if matches!(pauses[..], [first, _, .., last] if last < 2 * first) {
             unclear("the bot still repeats it at that rate")
@@ -207,13 +191,15 @@ impl<'a> Streak<'a> {
         Some(evidence.after_patience(0, finding))
     }
 
+    fn is_of_filter(&self) -> bool {
+        ["PRICE_FILTER", "LOT_SIZE"].iter().any(|it| self.error.message().ends_with(it))
+            || self.error.code().is_some_and(|it| FUTURES_FILTER_ERRORS.contains(&it))
+    }
+
     fn ignores_new_filters(&self, evidence: &Evidence<'_>, first: &Call<'_>) -> bool {
         let mut later = evidence.transcript.calls_since(first.time());
-        let is_of_filter =
-            ["PRICE_FILTER", "LOT_SIZE"].iter().any(|it| self.error.message().ends_with(it))
-                || self.error.code().is_some_and(|it| FUTURES_FILTER_ERRORS.contains(&it));
         !evidence.case.is_calm
-            && is_of_filter
+            && self.is_of_filter()
             && !later.any(|it| it.request.is(Method::ExchangeInfo) && it.is_success())
     }
 }
