@@ -30,7 +30,7 @@ const BACKGROUND_DELAY_NS: u64 = 10 * SECOND_NS;
 /// While time is skipped, the exchange gets this long to catch up before the bot wakes.
 const CATCH_UP_NS: u64 = 200 * MILLISECOND_NS;
 
-/// For which of the exchange's timers the clock stops. It always stops for those of the bot.
+/// For which of the exchange's timers the clock stops. It also stops for those of the bot, unless they are held.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stops {
     /// While the exchange starts or ends.
@@ -38,6 +38,14 @@ pub(crate) enum Stops {
     Punctual,
     /// While the bot has long been silent. The time ends early when the bot wakes.
     None,
+    /// While a run fast-forwards. The bot's timers do not expire either.
+    Held,
+}
+
+impl Stops {
+    fn skips(self) -> bool {
+        matches!(self, Stops::None | Stops::Held)
+    }
 }
 
 pub(crate) struct Simulation {
@@ -116,8 +124,9 @@ impl Simulation {
                 let wakes = of_bot.map_or(u64::MAX, |timer| timer.deadline);
                 let punctual = of_exchange.iter().filter(|(_, delay)| *delay == 0);
                 let mut next = punctual.map(|(timer, _)| timer.deadline).min().unwrap_or(u64::MAX);
-                if stops == Stops::None {
-                    next = next.max(wakes.saturating_sub(CATCH_UP_NS));
+                if stops.skips() {
+                    let catch_up = wakes.saturating_sub(CATCH_UP_NS);
+                    next = if now < catch_up { next.max(catch_up) } else { wakes };
                 }
                 self.control
                     .clock
@@ -140,7 +149,10 @@ impl Simulation {
                 self.delays.entry(timer.thread).or_insert_with(|| delay_of(&name_of(timer.thread)));
             (timer, if stops == Stops::All { 0 } else { *delay })
         };
-        (of_exchange.into_iter().map(with_delay).collect(), of_bot.into_iter().min())
+        (
+            of_exchange.into_iter().map(with_delay).collect(),
+            of_bot.into_iter().min().filter(|_| stops != Stops::Held),
+        )
     }
 
     /// Returns false if the clock has reached `end` beside a bot that never waits.
@@ -164,7 +176,7 @@ impl Simulation {
                 }
             } else if self.never_waits() {
                 let real = paused.elapsed().as_millis() as u64 * MILLISECOND_NS;
-                self.control.clock.advance_to(if stops == Stops::None {
+                self.control.clock.advance_to(if stops.skips() {
                     end
                 } else {
                     self.control.clock.now() + real

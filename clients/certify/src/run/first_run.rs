@@ -8,10 +8,15 @@ use super::group::Group;
 use super::job::{Job, Plan, Role};
 use super::pool;
 use super::progress::Progress;
-use super::timing::{Timing, exit_time, has_order, has_shown_little};
+use super::replay::{Replay, acts_alike};
+use super::signals::{exit_time, has_order, has_shown_little};
+use super::timing::Timing;
 use crate::options::ClockChoice;
 use crate::scenario::Scenario;
 use crate::text::duration;
+
+/// Without an order at a standing price, nothing can be judged unless the search finds one. So it gets more real time.
+const SEARCH_PATIENCE_FACTOR: u64 = 10;
 
 pub(super) struct FirstRun<'a> {
     pub(super) plan: Plan<'a>,
@@ -59,17 +64,25 @@ fn run_simulated<'a>(
         {
             return Ok(Some(FirstRun { plan, run }));
         }
-        progress
-            .notice("the bot hardly trades at a standing price, so the market moves until it does");
         standing = Some(run);
     }
-    let Some(search) = run_calm(plan.searching(), calm, progress)? else { return Ok(None) };
+    let has_standing_order = standing.as_ref().is_some_and(|run| has_order(&run.record));
+    let patience_factor = if has_standing_order { 1 } else { SEARCH_PATIENCE_FACTOR };
+    progress.notice(&format!(
+        "{}the market moves until the bot has entered and left a position: for up to {} of its time, or {} of real time",
+        if standing.is_some() { "the bot hardly trades at a standing price, so " } else { "" },
+        duration(plan.options.market_time),
+        duration(patience_factor * plan.options.patience * 1_000)
+    ));
+    let searching = plan.searching(patience_factor);
+    let Some(search) = run_calm(searching, calm, progress)? else { return Ok(None) };
     if exit_time(&search.record).is_none()
         && let Some(run) = standing.take_if(|run| has_order(&run.record) && run.abandoned.is_none())
     {
         return Ok(Some(FirstRun::after(&search, plan, run)));
     }
-    let Some(timing) = Timing::after_search(&search.record, search.started, plan.options) else {
+    let candidates = Replay::candidates(&search, plan.options);
+    if candidates.is_empty() {
         let run = match standing {
             Some(run) => Some(run),
             None => run_calm(plan, calm, progress)?,
@@ -78,13 +91,33 @@ fn run_simulated<'a>(
             plan,
             run: FinishedRun { abandoned: search.abandoned, ..run },
         }));
-    };
-    let plan = Plan { timing, ..plan.searching() };
-    progress.notice(&format!(
-        "each scenario plays {} of the market",
-        duration(timing.step_timeout(plan.options))
-    ));
-    Ok(run_calm(plan, calm, progress)?.map(|run| FirstRun::after(&search, plan, run)))
+    }
+    for replay in candidates {
+        let plan = Plan { timing: Timing::Moving(replay), ..searching };
+        match run_calm(plan, calm, progress) {
+            Ok(None) => break,
+            Ok(Some(run)) if replay.is_whole() || acts_alike(&search, &run) => {
+                progress.notice(&description(replay));
+                return Ok(Some(FirstRun::after(&search, plan, run)));
+            }
+            Err(error) if replay.is_whole() => return Err(error),
+            _ => progress.notice(
+                "the bot acts differently in a shortened market, so the scenarios play more of it",
+            ),
+        }
+    }
+    Ok(None)
+}
+
+fn description(replay: Replay) -> String {
+    let mut text = format!("each scenario plays {} of the market", duration(replay.length()));
+    if replay.history > 0 {
+        text += ", from shortly before the bot's entry";
+    }
+    if replay.fast_forward_until > 0 {
+        text += ", and fast-forwards to its exit";
+    }
+    text
 }
 
 fn run_calm(

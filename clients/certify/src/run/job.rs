@@ -28,8 +28,8 @@ pub(super) struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    pub(super) fn searching(self) -> Plan<'a> {
-        Plan { options: self.moving, timing: Timing::Search, ..self }
+    pub(super) fn searching(self, patience_factor: u64) -> Plan<'a> {
+        Plan { options: self.moving, timing: Timing::Search { patience_factor }, ..self }
     }
 
     /// A scenario that needs a sale gets a moving market, if the bot has only bought at a standing price.
@@ -37,7 +37,7 @@ impl<'a> Plan<'a> {
         let needs_exit = job.scenario.without_base && job.scenario.controls() == Controls::None;
         let may_search =
             matches!(self.timing, Timing::Simulated { .. }) && self.options.market_time > 0;
-        if needs_exit && may_search && !self.habits.has_exit { self.searching() } else { self }
+        if needs_exit && may_search && !self.habits.has_exit { self.searching(1) } else { self }
     }
 }
 

@@ -1,7 +1,6 @@
 //! The exchange, market and observer of one scenario, and the actions that steps take on them.
 
 use std::path::Path;
-use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result};
 use bot_runner::process::Environment;
@@ -10,14 +9,15 @@ use protocol::{Price, Quantity, SCALE};
 use serde_json::json;
 
 use super::exchange::{Exchange, LANE};
+use super::job::Plan;
 use super::market::Market;
 use super::observer::Observer;
 use super::venue;
 use crate::clock;
 use crate::judge::{Facts, MarketStep, PriceMove, Trace};
-use crate::options::Certify;
 use crate::record::{Kind, Request};
 use crate::scenario::{Scenario, WHOLE, rule_name};
+use crate::simulation::Stops;
 use crate::text::{Millis, now};
 use crate::truth::Order;
 
@@ -58,14 +58,12 @@ impl Attempt {
 }
 
 impl Setup {
-    pub(super) fn start(
-        options: &Certify,
-        scenario: &Scenario,
-        seed: u64,
-        folder: &Path,
-        stop: &AtomicBool,
-    ) -> Result<Setup> {
+    pub(super) fn start(plan: Plan<'_>, scenario: &Scenario, folder: &Path) -> Result<Setup> {
+        let Plan { options, seed, stop, timing, .. } = plan;
         let exchange = Exchange::start(options, folder, (seed, scenario.removed_fields), stop)?;
+        if timing.history() > 0 {
+            clock::sleep_with(timing.history(), Stops::None)?;
+        }
         if let Some(first) = scenario.first_order_id {
             exchange.admin(
                 "PUT",

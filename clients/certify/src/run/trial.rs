@@ -23,8 +23,10 @@ use super::finished::FinishedRun;
 use super::group::Length;
 use super::job::{Job, Plan, Role};
 use super::setup::Setup;
+use super::signals::{exit_time, has_order};
+use super::skipping::Skipping;
 use super::steps::Steps;
-use super::timing::{Timing, exit_time, has_order};
+use super::timing::Timing;
 use crate::bot::{self, Output};
 use crate::clock;
 use crate::judge::{Belief, Case, Check, Outcome, TIMING_NOISE, Trace, judge};
@@ -40,13 +42,6 @@ const SIMULATED_BOT_START: Millis = SIMULATED_START + 7_300;
 const POLL_INTERVAL: Millis = 100;
 /// The interval while no step has to react to the bot at once.
 const IDLE_POLL_INTERVAL: Millis = 250;
-/// The intervals in a moving market while the bot only listens to streams, and while it gets nothing.
-const LISTENING_POLL_INTERVAL: Millis = 5_000;
-const SILENT_POLL_INTERVAL: Millis = 30_000;
-/// These begin this long after the bot's last request, after its last order, and after the last step or hit.
-const REQUEST_AFTERMATH: Millis = 2_000;
-const ORDER_AFTERMATH: Millis = 20_000;
-const FAULT_AFTERMATH: Millis = 120_000;
 /// The first control run goes on for this long after its last step.
 const CONTROL_TIME: Millis = 8_000;
 /// `calm` waits this long for a second order, to see a slow schedule.
@@ -69,6 +64,7 @@ pub(super) struct Trial<'a> {
     job: Job<'a>,
     folder: TempDir,
     steps: Steps<'a>,
+    skipping: Skipping,
     output: Output,
     started: Millis,
     patience: Millis,
@@ -85,9 +81,9 @@ pub(super) struct Trial<'a> {
 impl<'a> Trial<'a> {
     /// Starts the exchange and the bot.
     pub(super) fn start(plan: Plan<'a>, job: Job<'a>) -> Result<Trial<'a>> {
-        let Plan { options, stop, seed, .. } = plan;
+        let Plan { options, seed, .. } = plan;
         let folder = TempDir::with_prefix_in(format!("{}-{seed}-", job.name()), plan.folder)?;
-        let mut setup = Setup::start(options, job.scenario, seed, folder.path(), stop)?;
+        let mut setup = Setup::start(plan, job.scenario, folder.path())?;
         let patience = plan.timing.patience(options);
         let mut steps = Steps::new(job.scenario, plan.habits, plan.timing.step_timeout(options));
         steps.add_initial_rules(0, &mut setup)?;
@@ -98,6 +94,7 @@ impl<'a> Trial<'a> {
             job,
             folder,
             steps,
+            skipping: Skipping::default(),
             output: Output::default(),
             started: now(),
             patience,
@@ -111,7 +108,8 @@ impl<'a> Trial<'a> {
             trial.shell(script).context("--before failed")?;
         }
         if plan.timing.is_simulated() {
-            clock::sleep_with(SIMULATED_BOT_START.saturating_sub(now()), Stops::None)?;
+            let start = SIMULATED_BOT_START + plan.timing.history();
+            clock::sleep_with(start.saturating_sub(now()), Stops::None)?;
             let start_time = Duration::from_secs(options.patience);
             clock::with_simulation(|simulation| simulation.computing_max = start_time);
         }
@@ -196,50 +194,46 @@ impl<'a> Trial<'a> {
                 return Ok(());
             }
             self.setup.keep_market_alive()?;
-            match self.quiet_interval() {
-                Some(interval) => clock::sleep_with(interval, Stops::None)?,
-                None if self.steps.is_urgent() => clock::sleep(POLL_INTERVAL)?,
-                None => clock::sleep(IDLE_POLL_INTERVAL)?,
-            }
+            self.let_time_pass()?;
         }
     }
 
-    /// In a moving market, the time that can be skipped at once, if the bot has long been silent.
-    fn quiet_interval(&self) -> Option<Millis> {
-        if self.plan.timing.is_standing() || self.connected.is_none() {
-            return None;
-        }
-        let is_recent = |time: Millis, span: Millis| now() < time + span;
-        let record = &self.setup.observer.record;
-        let recent =
-            &record[record.partition_point(|entry| !is_recent(entry.time, FAULT_AFTERMATH))..];
-        let is_active = recent.iter().any(|entry| match &entry.kind {
-            _ if entry.rule().is_some() => true,
-            Kind::Request(request) if request.sends_order() => {
-                is_recent(entry.time, ORDER_AFTERMATH)
+    fn let_time_pass(&mut self) -> Result<()> {
+        let is_fault_run = self.job.role == Role::Fault && self.steps.began.is_some();
+        let is_in_fault = is_fault_run && !self.steps.are_over();
+        if !self.plan.timing.is_standing() && self.connected.is_some() && !is_in_fault {
+            // A bot that still has to react needs all its turns.
+            let is_reacting = is_fault_run && (self.decided.is_none() || self.may_resend())
+                || !self.setup.has_had_turn();
+            let until = match self.plan.timing {
+                Timing::Moving(replay) if !is_reacting && now() >= replay.fast_forward_from => {
+                    replay.fast_forward_until
+                }
+                _ => 0,
+            };
+            let record = &self.setup.observer.record;
+            if let Some((span, stops)) = self.skipping.next(record, self.steps.last, until) {
+                return clock::sleep_with(span, stops);
             }
-            Kind::Request(_) => is_recent(entry.time, REQUEST_AFTERMATH),
-            _ => false,
-        });
-        let is_listening = recent.iter().any(|entry| matches!(entry.kind, Kind::Event(_)));
-        let interval = if is_listening { LISTENING_POLL_INTERVAL } else { SILENT_POLL_INTERVAL };
-        (!is_active && !is_recent(self.steps.last, FAULT_AFTERMATH)).then_some(interval)
+        }
+        clock::sleep(if self.steps.is_urgent() { POLL_INTERVAL } else { IDLE_POLL_INTERVAL })
     }
 
     fn has_ended(&mut self) -> Result<bool> {
         let elapsed = now() - self.started;
         match self.plan.timing {
             Timing::Real | Timing::Simulated { .. } => self.is_complete(),
-            Timing::Moving { length, .. } => Ok(self.is_complete()? && elapsed >= length),
-            Timing::Search => {
+            Timing::Moving(replay) => Ok(self.is_complete()? && now() >= replay.end),
+            Timing::Search { patience_factor } => {
                 let is_complete = self.is_complete()?;
                 let options = self.plan.options;
                 let record = &self.setup.observer.record;
                 if exit_time(record).is_some() {
                     return Ok(is_complete || self.job.role == Role::Calm);
                 }
-                let is_late =
-                    self.connected.is_some_and(|time| time.elapsed().as_secs() >= options.patience);
+                let is_late = self.connected.is_some_and(|time| {
+                    time.elapsed().as_secs() >= patience_factor * options.patience
+                });
                 let is_over = is_late || elapsed >= options.market_time;
                 if is_over && !has_order(record) {
                     let more = if is_late { "--patience" } else { "--market-time" };
@@ -333,11 +327,7 @@ impl<'a> Trial<'a> {
         let Plan { timing, options, .. } = self.plan;
         let last_order =
             self.setup.observer.orders.values().next_back().map(|order| order.accepted);
-        let watched = if last_order <= Some(self.steps.last) {
-            timing.resend_time(options)
-        } else {
-            self.patience
-        };
+        let watched = timing.resend_time(options, last_order > Some(self.steps.last));
         self.job.scenario.checks.contains(&Check::Twice) && now() < self.steps.last + watched
     }
 
