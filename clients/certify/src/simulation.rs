@@ -18,8 +18,9 @@ use protocol::{MILLISECOND_NS, SECOND_NS};
 use tempfile::TempDir;
 
 /// A bot counts as one that never waits once the clock was read this often at one time, as by a loop of requests, or
-/// once it has computed for this long. Its start may take longer.
+/// once it has computed for this long. Its start may take more of both.
 const CLOCK_READS_MAX: u64 = 50_000;
+const START_CLOCK_READS_MAX: u64 = 5_000_000;
 const COMPUTING_MAX: Duration = Duration::from_secs(10);
 
 /// Clients notice the timers of the gateway and the mirror: delays, timeouts, pings and the updates of a recording. The
@@ -53,6 +54,9 @@ pub(crate) struct Simulation {
     pub(crate) exchange: Option<u32>,
     /// How long the bot may compute before the clock follows real time.
     pub(crate) computing_max: Duration,
+    clock_reads_max: u64,
+    /// The clock has followed real time, so the run cannot be repeated exactly.
+    pub(crate) has_followed_real_time: bool,
     stop: Arc<AtomicBool>,
     /// By thread of the exchange, how late its timers expire.
     delays: HashMap<i32, u64>,
@@ -84,6 +88,8 @@ impl Simulation {
             control: ClockControl::new(Arc::new(clock), tree),
             exchange: None,
             computing_max: Duration::MAX,
+            clock_reads_max: START_CLOCK_READS_MAX,
+            has_followed_real_time: false,
             stop: Arc::clone(stop),
             delays: HashMap::new(),
             work: None,
@@ -94,6 +100,7 @@ impl Simulation {
 
     pub(crate) fn bot_has_started(&mut self) {
         self.computing_max = COMPUTING_MAX;
+        self.clock_reads_max = CLOCK_READS_MAX;
     }
 
     /// Lets the bot and the exchange run until this time, and until both sleep.
@@ -175,6 +182,7 @@ impl Simulation {
                     return Ok(true);
                 }
             } else if self.never_waits() {
+                self.has_followed_real_time = true;
                 let real = paused.elapsed().as_millis() as u64 * MILLISECOND_NS;
                 self.control.clock.advance_to(if stops.skips() {
                     end
@@ -201,7 +209,7 @@ impl Simulation {
             return false;
         };
         let cpu_time = self.control.tree.cpu_time();
-        self.control.clock.usage().clock_reads - work.clock_reads > CLOCK_READS_MAX
+        self.control.clock.usage().clock_reads - work.clock_reads > self.clock_reads_max
             || cpu_time.saturating_sub(*work.cpu_time.get_or_insert(cpu_time)) > self.computing_max
     }
 }

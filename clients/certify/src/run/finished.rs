@@ -40,6 +40,8 @@ pub(super) struct FinishedRun {
     pub(super) abandoned: Option<String>,
     /// What limits the worth of its result.
     pub(super) warnings: BTreeSet<String>,
+    /// Its clock never followed real time.
+    pub(super) is_repeatable: bool,
     pub(super) folder: TempDir,
 }
 

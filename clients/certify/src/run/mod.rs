@@ -112,6 +112,7 @@ fn run_seed(
         &Habits::of(&run.record, &run.orders, run.trace.end).with_pause(plan.timing.pause());
     let moment = plan.seed.abs_diff(SEED_DEFAULT) as usize;
     let targets = run.requests().targets(&run.calm_steps, moment);
+    let is_repeatable = run.is_repeatable;
     let calm_trace = run.trace.clone();
     let calm_orders = run.orders.clone();
     let calm_verdict = run.verdict(
@@ -147,8 +148,8 @@ fn run_seed(
     }
 
     let mut of_calm = controls.iter().filter(|(job, _)| ptr::eq(job.group, shared));
-    let is_random = plan.timing.is_simulated()
-        && of_calm.any(|(_, run)| run.differs_from(&calm_trace, &calm_orders));
+    let is_random = is_repeatable
+        && of_calm.any(|(_, run)| run.is_repeatable && run.differs_from(&calm_trace, &calm_orders));
 
     for scenario in others {
         let own =

@@ -54,6 +54,8 @@ const RESTART_PAUSE: Millis = 1_000;
 const END_TIMEOUT: Duration = Duration::from_secs(3);
 /// Runnable threads per core.
 const OVERLOAD: usize = 8;
+const NEVER_WAITED: &str =
+    "The clock followed real time while the bot did not wait, so another run may differ.";
 const SHARING_ADVICE: &str = "if its copies share a file or a port, use BOT_DIR or --jobs 1";
 
 pub(super) struct Trial<'a> {
@@ -497,6 +499,10 @@ impl<'a> Trial<'a> {
             bot::end(process, END_TIMEOUT, self.plan.stop);
         }
         clock::with_simulation(|simulation| self.warnings.extend(simulation.control.warnings()));
+        let is_repeatable = clock::with_simulation(|simulation| !simulation.has_followed_real_time);
+        if is_repeatable == Some(false) {
+            self.warnings.insert(NEVER_WAITED.to_owned());
+        }
         let Setup { observer, facts, actions, .. } = self.setup;
         Ok(FinishedRun {
             record: observer.record,
@@ -513,6 +519,7 @@ impl<'a> Trial<'a> {
             calm_steps: self.steps.calm.begun,
             abandoned: self.steps.abandoned,
             warnings: self.warnings,
+            is_repeatable: is_repeatable.unwrap_or(false),
             folder: self.folder,
         })
     }
