@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::time::Duration;
 
 use anyhow::Result;
 use cli_support::text::count;
@@ -42,6 +43,8 @@ pub(super) struct FinishedRun {
     pub(super) warnings: BTreeSet<String>,
     /// Its clock never followed real time.
     pub(super) is_repeatable: bool,
+    /// From the start of its exchange.
+    pub(super) real_time: Duration,
     pub(super) folder: TempDir,
 }
 

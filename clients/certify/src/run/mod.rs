@@ -35,6 +35,7 @@ use bot_runner::problems::Problem;
 use crate::judge::{Habits, Outcome};
 use crate::options::{Certify, SEED_DEFAULT};
 use crate::scenario::{Scenario, rule_name};
+use crate::text::duration;
 use crate::variants::Controls;
 use crate::verdict::Verdict;
 use calm_steps::CALM_STEPS;
@@ -112,6 +113,7 @@ fn run_seed(
         &Habits::of(&run.record, &run.orders, run.trace.end).with_pause(plan.timing.pause());
     let moment = plan.seed.abs_diff(SEED_DEFAULT) as usize;
     let targets = run.requests().targets(&run.calm_steps, moment);
+    let calm_time = run.real_time;
     let is_repeatable = run.is_repeatable;
     let calm_trace = run.trace.clone();
     let calm_orders = run.orders.clone();
@@ -137,6 +139,10 @@ fn run_seed(
     // On simulated time, a last control run needs no head start.
     let workers = if plan.timing.is_simulated() { 0 } else { pool::workers(plan) };
     let jobs = jobs(calm, &variants, &uncompared, workers);
+    if !variants.is_empty() {
+        let time = duration(pool::estimate(plan, &jobs, calm_time));
+        progress.notice(&format!("the other scenarios take about {time}, in {} runs", jobs.len()));
+    }
     let results = pool::run(Plan { habits, ..plan }, &jobs, progress);
     let (mut runs, controls): (Vec<_>, Vec<_>) =
         jobs.iter().zip(results).partition(|it| it.0.role == Role::Fault);

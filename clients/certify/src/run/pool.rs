@@ -12,7 +12,7 @@ use super::finished::FinishedRun;
 use super::job::{Job, Plan, Role};
 use super::progress::Progress;
 use super::trial::{SIMULATED_START, Trial};
-use crate::clock;
+use crate::clock::{self, Millis};
 use crate::simulation::Simulation;
 
 /// A bot mostly waits, so many can share a core.
@@ -20,6 +20,8 @@ const JOBS_PER_CORE: usize = 13;
 /// On simulated time it hardly waits.
 const SIMULATED_JOBS_PER_CORE: usize = 2;
 const JOBS_DEFAULT_MAX: usize = 40;
+/// A usual run lasts this many times as long as `calm`.
+const RUN_TO_CALM: u32 = 2;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// A bot that has not connected after this time no longer holds up the start of the next. It has more time on a
 /// busy machine, where more starts would only slow it down further.
@@ -36,6 +38,16 @@ pub(super) fn workers(plan: Plan<'_>) -> usize {
     let per_core = if plan.timing.is_simulated() { SIMULATED_JOBS_PER_CORE } else { JOBS_PER_CORE };
     let wanted = options.port.map(|_| 1).or(options.jobs).map(usize::from);
     wanted.unwrap_or((cores() * per_core).min(JOBS_DEFAULT_MAX))
+}
+
+/// The real time that these jobs take, in whole seconds, if `calm` has taken `calm_time`.
+pub(super) fn estimate(plan: Plan<'_>, jobs: &[Job<'_>], calm_time: Duration) -> Millis {
+    let at_once =
+        if plan.timing.is_simulated() { workers(plan).min(cores()) } else { workers(plan) };
+    // In a moving market all runs last equally long. Otherwise they watch the bot for longer than `calm` does.
+    let factor = if plan.timing.is_standing() { RUN_TO_CALM } else { 1 };
+    let rounds = jobs.len().div_ceil(at_once) as u32;
+    (calm_time * factor * rounds).as_secs().max(1) * 1_000
 }
 
 /// Starts the jobs in their order. A job has no result if the run was stopped before its end.

@@ -68,6 +68,7 @@ pub(super) struct Trial<'a> {
     steps: Steps<'a>,
     skipping: Skipping,
     output: Output,
+    created: Instant,
     started: Millis,
     patience: Millis,
     /// When a bot that has ended is started again.
@@ -84,6 +85,7 @@ impl<'a> Trial<'a> {
     /// Starts the exchange and the bot.
     pub(super) fn start(plan: Plan<'a>, job: Job<'a>) -> Result<Trial<'a>> {
         let Plan { options, seed, .. } = plan;
+        let created = Instant::now();
         let folder = TempDir::with_prefix_in(format!("{}-{seed}-", job.name()), plan.folder)?;
         let mut setup = Setup::start(plan, job.scenario, folder.path())?;
         let patience = plan.timing.patience(options);
@@ -98,6 +100,7 @@ impl<'a> Trial<'a> {
             steps,
             skipping: Skipping::default(),
             output: Output::default(),
+            created,
             started: now(),
             patience,
             restart: None,
@@ -520,6 +523,7 @@ impl<'a> Trial<'a> {
             abandoned: self.steps.abandoned,
             warnings: self.warnings,
             is_repeatable: is_repeatable.unwrap_or(false),
+            real_time: self.created.elapsed(),
             folder: self.folder,
         })
     }
