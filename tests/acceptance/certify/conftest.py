@@ -43,12 +43,13 @@ def run(binary, tmp_path):
 
 @pytest.fixture
 def certify(run, tmp_path, request):
-    """Runs `outcry certify`, checks its exit status, and returns the scenarios of its report."""
+    """Runs `outcry certify`, checks its exit status unless that is None, and returns the scenarios of its report."""
     # The default is meant for a whole machine, and several tests share this one.
     jobs = [] if request.node.get_closest_marker("alone") else ["--jobs", "4"]
 
     def certify(*arguments, status=0):
-        assert run("outcry", "certify", "--report", "report.json", *jobs, *arguments).returncode == status
+        result = run("outcry", "certify", "--report", "report.json", *jobs, *arguments)
+        assert status in (None, result.returncode)
         scenarios = json.loads((tmp_path / "report.json").read_text())["scenarios"]
         assert scenarios
         return scenarios

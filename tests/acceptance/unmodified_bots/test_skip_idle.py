@@ -21,13 +21,20 @@ int main(int count, char **arguments) {
     for (;;) syscall(SYS_ppoll, 0, 0, &hour, 0, 0);
 }
 """
-# It waits for the clock to change, as the start of .NET and many generators of nonces do.
-NONCE_BOT = """
+# They wait for the clock to change, as many generators of nonces do, and as the start of .NET does.
+CLOCK_WAITS = {
+    "nonce": "while time.monotonic_ns() == began: pass",
+    "doubling": "while is_instant(range(steps)): steps *= 2",
+}
+WAITING_BOT = """
 import runpy, time
-for _ in range(20):
+def is_instant(work):
     began = time.monotonic_ns()
-    while time.monotonic_ns() == began:
-        pass
+    sum(work)
+    return time.monotonic_ns() == began
+for _ in range(20):
+    began, steps = time.monotonic_ns(), 16
+    {}
 runpy.run_path("dip.py", run_name="__main__")
 """
 
@@ -68,9 +75,10 @@ def test_other_ways_to_wait_have_them_too(shell, flags, bot):
     assert shell.backtest(f"--skip-idle {flags} -- python3 dip.py {bot}")["fillList"] == lockstep_fills(shell, flags)
 
 
-def test_the_clock_moves_for_a_bot_that_reads_it_until_it_changes(shell):
-    (shell.folder / "nonce.py").write_text(NONCE_BOT)
-    assert shell.backtest("--skip-idle -- python3 nonce.py sleep")["fillList"] == lockstep_fills(shell)
+@pytest.mark.parametrize("wait", CLOCK_WAITS)
+def test_the_clock_moves_for_a_bot_that_reads_it_until_it_changes(shell, wait):
+    (shell.folder / "waiting.py").write_text(WAITING_BOT.format(CLOCK_WAITS[wait]))
+    assert shell.backtest("--skip-idle -- python3 waiting.py sleep")["fillList"] == lockstep_fills(shell)
 
 
 def test_the_clock_waits_for_the_bots_database(shell):

@@ -23,6 +23,7 @@ unsafe extern "C" {
     pub(crate) fn getenv(name: *const c_char) -> *const c_char;
     pub(crate) fn gettid() -> i32;
     pub(crate) fn pthread_self() -> usize;
+    pub(crate) fn clock_gettime(clock: i32, time: &mut Timespec) -> i32;
     pub(crate) fn usleep(microseconds: u32) -> i32;
     pub(crate) fn open(path: *const c_char, flags: i32, ...) -> i32;
     pub(crate) fn mmap(

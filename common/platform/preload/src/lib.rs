@@ -9,6 +9,7 @@
 #[macro_use]
 mod c_library;
 mod clocks;
+mod growing_work;
 mod shared;
 mod sockets;
 mod spinning;

@@ -1,12 +1,14 @@
-//! Lets the clock move for a thread that reads it until it changes, as the start of .NET and many generators of nonces do.
-//! After many reads in a row the thread sleeps for a millisecond. So all threads still see one clock, and runs repeat.
+//! Lets the clock move for a thread that waits for it to change, as generators of nonces and .NET do: the thread sleeps
+//! for a millisecond. So all threads still see one clock, and runs repeat.
 
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, AtomicUsize};
 
-use crate::c_library::{errno, pthread_self, usleep};
+use crate::c_library::{clock_gettime, errno, pthread_self, usleep};
+use crate::growing_work::GrowingWork;
 
 const MILLISECOND: i64 = 1_000_000;
+const THREAD_CPU_CLOCK: i32 = 3;
 /// Ordinary code reads the clock less often without a wait, and without input or output.
 const READS_MAX: u32 = 20_000;
 /// After this many pauses in a row, the process waits for a time by spinning. Skipping that in such steps would take too long.
@@ -23,6 +25,11 @@ struct Streak {
     time: AtomicI64,
     reads: AtomicU32,
     pauses: AtomicU32,
+    /// The stack address of the last read. It stays the same within a loop.
+    stack: AtomicUsize,
+    work: GrowingWork,
+    /// That loop times growing work, so each of its reads pauses.
+    is_timing: AtomicBool,
 }
 
 impl Streak {
@@ -32,8 +39,27 @@ impl Streak {
             time: AtomicI64::new(0),
             reads: AtomicU32::new(0),
             pauses: AtomicU32::new(0),
+            stack: AtomicUsize::new(0),
+            work: GrowingWork::new(),
+            is_timing: AtomicBool::new(false),
         }
     }
+
+    unsafe fn needs_pause(&self, stack: usize) -> bool {
+        if self.stack.swap(stack, Relaxed) != stack {
+            self.work.reset();
+            self.is_timing.store(false, Relaxed);
+        } else if !self.is_timing.load(Relaxed) {
+            self.is_timing.store(self.work.is_ended_by_read(thread_cpu_time()), Relaxed);
+        }
+        self.reads.fetch_add(1, Relaxed) >= READS_MAX || self.is_timing.load(Relaxed)
+    }
+}
+
+unsafe fn thread_cpu_time() -> i64 {
+    let mut time = [0; 2];
+    clock_gettime(THREAD_CPU_CLOCK, &mut time);
+    time[0] * 1_000 * MILLISECOND + time[1]
 }
 
 fn streak_of(thread: usize) -> &'static Streak {
@@ -54,8 +80,9 @@ pub(crate) unsafe fn count_read(now: i64) {
         streak.time.store(now, Relaxed);
         streak.reads.store(0, Relaxed);
         streak.pauses.store(0, Relaxed);
+        streak.stack.store(0, Relaxed);
     }
-    if streak.reads.fetch_add(1, Relaxed) < READS_MAX || IS_SPINNING.load(Relaxed) {
+    if IS_SPINNING.load(Relaxed) || !streak.needs_pause((&raw const thread).addr()) {
         return;
     }
     if streak.pauses.fetch_add(1, Relaxed) >= PAUSES_MAX {
