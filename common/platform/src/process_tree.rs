@@ -16,6 +16,8 @@ const STATE: usize = 0;
 const PARENT: usize = 1;
 const CODE_END: usize = 24;
 const STACK_START: usize = 25;
+/// The id, the name and the state are within this many bytes.
+const STATE_BYTES: usize = 40;
 /// The column of `softnet_stat` with the number of packets that a CPU has yet to deliver.
 const BACKLOG: usize = 11;
 /// The type and the owner of the ELF note that Go's linker puts near the beginning of a program.
@@ -61,6 +63,9 @@ struct Process {
     /// `None` until its current program has been examined.
     clock: Option<ClockUse>,
     descriptors_listed: Option<Instant>,
+    /// Its CPU time when the tree was last found asleep, and when its waits were last found to be on the virtual clock.
+    cpu_time: Option<Duration>,
+    cpu_time_examined: Option<Duration>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -130,7 +135,11 @@ impl ProcessTree {
     /// Whether all threads slept at one moment of this call, with no packet on its way. They are read one by one, so
     /// their CPU time must not change meanwhile. The caller has to check that for the threads of this process.
     pub fn is_asleep(&mut self) -> bool {
-        let before = self.cpu_time();
+        // Most checks that fail find the same thread at work.
+        if !self.threads.is_empty() && !self.sleeps(0) {
+            return false;
+        }
+        self.processes.iter_mut().for_each(|(id, process)| process.cpu_time = cpu_time_of(*id));
         if self.has_packets() {
             return false;
         }
@@ -139,7 +148,8 @@ impl ProcessTree {
             return false;
         }
         let last_id = read(&self.load, &mut self.buffer).rsplit(' ').next().map(str::to_owned);
-        let is_asleep = (last_id == self.scanned_to || !self.scan()) && self.cpu_time() == before;
+        let is_asleep = (last_id == self.scanned_to || !self.scan())
+            && self.processes.iter().all(|(id, process)| process.cpu_time == cpu_time_of(*id));
         if is_asleep {
             self.scanned_to = last_id;
         }
@@ -158,14 +168,17 @@ impl ProcessTree {
 
     /// A thread that has ended is removed, and counts as working this once.
     fn sleeps(&mut self, at: usize) -> bool {
-        let Thread { process, ref stat, .. } = self.threads[at];
-        let stat = read(stat, &mut self.buffer);
+        let Thread { id, process, ref stat, .. } = self.threads[at];
+        // A thread that runs another program becomes the first of its process, so only that one has to be read whole.
+        let is_first = id == process;
+        let length = if is_first { self.buffer.len() } else { STATE_BYTES };
+        let stat = read(stat, &mut self.buffer[..length]);
         let Some(state) = live_state(stat) else {
             self.threads.remove(at);
             self.scanned_to = None;
             return false;
         };
-        if let Some(process) = self.processes.get_mut(&process) {
+        if is_first && let Some(process) = self.processes.get_mut(&process) {
             let layout = [CODE_END, STACK_START].map(|it| field(stat, it));
             if std::mem::replace(&mut process.layout, layout) != layout {
                 process.clock = None;
@@ -265,6 +278,10 @@ impl ProcessTree {
                 }
                 process.descriptors_listed = Some(Instant::now());
             }
+            // A process that has not run is still in the same waits.
+            if process.cpu_time.is_some() && process.cpu_time == process.cpu_time_examined {
+                continue;
+            }
             let threads = self
                 .threads
                 .iter()
@@ -275,6 +292,7 @@ impl ProcessTree {
                     return Some(UnseenWait { name: name_of(id), call });
                 }
             }
+            process.cpu_time_examined = process.cpu_time;
         }
         None
     }

@@ -36,6 +36,7 @@ pub(crate) async fn play(gateway: Arc<Gateway>) {
     loop {
         checks.tick().await;
         if generated_books(&gateway.views().views).next().is_none() {
+            checks.reset_after(crate::tasks::background_interval(CHECK_INTERVAL));
             continue;
         }
         let can_send =

@@ -29,6 +29,12 @@ const AGGREGATE_INTERVAL: Duration = Duration::from_millis(20);
 /// and without subscribers.
 const LOADED_BATCH_INTERVAL: Duration = Duration::from_millis(1);
 const UNWATCHED_BATCH_INTERVAL: Duration = Duration::from_millis(5);
+const VIRTUAL_BACKGROUND_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The interval of a task for which no client of `certify` waits. On its virtual clock, each timer is a stop of the clock.
+pub(crate) fn background_interval(usual: Duration) -> Duration {
+    if platform::virtual_clock::is_in_use() { VIRTUAL_BACKGROUND_INTERVAL } else { usual }
+}
 
 /// Reads the event log on an order thread. Returns only if reading fails.
 pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLogError {
@@ -136,7 +142,7 @@ pub(crate) async fn pump_feed(gateway: Arc<Gateway>) {
         let is_urgent = gateway.views().feed_publishers.each().any(|feed| feed.wants_each_update());
         let wait = match gateway.views().views.venues.log {
             LogState::Live if is_urgent => EACH_UPDATE_INTERVAL,
-            LogState::Absent => ABSENT_FEED_INTERVAL,
+            LogState::Absent => background_interval(ABSENT_FEED_INTERVAL),
             LogState::Silent | LogState::Live => FEED_INTERVAL,
         };
         sleep(wait).await;

@@ -129,7 +129,13 @@ impl Player {
         let full = ahead.filter(|_| timing == Timing::NextCommand);
         let time = full.unwrap_or(limit.min(self.rounds.next_time().unwrap_or(Stamp::NEVER)));
         if let Some(early) = self.run.as_ref().and_then(|run| run.time_until(time)) {
-            return self.sleep(early.min(IDLE));
+            // On a virtual clock, each wake-up is a stop of the clock, with a check of all threads.
+            let is_virtual = platform::virtual_clock::is_in_use();
+            return self.sleep(early.min(if is_virtual {
+                Duration::from_nanos(TICK_NS)
+            } else {
+                IDLE
+            }));
         }
         let had_ended = self.has_ended;
         let has_reached_orders = match full {
