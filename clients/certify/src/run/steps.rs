@@ -142,13 +142,6 @@ impl<'a> Steps<'a> {
         if started < due {
             return Ok(None);
         }
-        if matches!(step.action, Some(Action::Move | Action::Thin | Action::Gap | Action::Delist))
-            && setup.market.instrument.is_recorded
-        {
-            self.abandoned =
-                Some("the prices and the book of a moving market cannot be changed".to_owned());
-            return Ok(None);
-        }
         let may_skip = step.optional && started >= due + OPTIONAL_TIME;
         let market_steps = setup.market_steps.len();
         match act(step, &trigger, setup)? {
@@ -287,6 +280,13 @@ fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
     let by = step.by.map_or(WHOLE, |it| it.0);
     match step.action {
         None => {}
+        Some(Action::Move | Action::Thin | Action::Gap | Action::Delist)
+            if setup.market.instrument.is_recorded =>
+        {
+            return Ok(Attempt::Never(
+                "the prices and the book of a moving market cannot be changed",
+            ));
+        }
         Some(Action::Fill) => {
             // The order of a hit may be newer than what the observer has read.
             setup.observer.update(&setup.exchange)?;
