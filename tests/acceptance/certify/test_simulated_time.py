@@ -35,6 +35,13 @@ def test_a_bot_without_an_order_does_not_pass(certify):
     assert "no order in 10 min" in scenarios[0]["evidence"]
 
 
+@SOAK
+@pytest.mark.parametrize("market", [[], ["--futures"]], ids=["spot", "futures"])
+def test_the_search_outlasts_the_24_hours_of_a_connection(certify, market):
+    scenarios = certify("--only", "calm", "--market-time", "25h", *market, *RARE, "clock", "360000000", status=2)
+    assert "no order in 25 h" in scenarios[0]["evidence"]
+
+
 def test_a_failure_repeats_with_the_same_traffic_at_the_same_times(certify):
     def timeline():
         _, scenario = certify("--only", "reset", "--", "python3", FOLDER / "bots/dca.py", "resends", status=1)

@@ -87,7 +87,11 @@ impl Market {
     }
 
     /// Moves the best bid and ask a little and makes a trade, if that is due this long after the bot's first request.
-    pub(super) fn keep_alive(&mut self, elapsed: Millis) -> Result<()> {
+    pub(super) fn keep_alive(&mut self, exchange: &Exchange, elapsed: Millis) -> Result<()> {
+        if self.socket.is_old() {
+            self.socket =
+                Socket::open(&exchange.http, &self.maker, self.instrument.contract.is_some())?;
+        }
         let (due, from) = (elapsed / QUOTE_INTERVAL, self.offset);
         if self.instrument.is_recorded || self.is_halted || self.quotes >= due {
             return self.socket.keep_open();

@@ -49,21 +49,7 @@ impl Observer {
         keys: Vec<Credentials>,
         options: &Certify,
     ) -> Result<Observer> {
-        let streams = if options.futures {
-            let listen = |key| {
-                let response = exchange.signed(key, "POST", LISTEN_KEY, &[])?;
-                let listen_key = response["listenKey"].as_str().context("no listen key")?;
-                Socket::connect(&exchange.http, &format!("private/ws/{listen_key}"))
-            };
-            Streams::Futures(keys.iter().map(listen).collect::<Result<_>>()?, now())
-        } else {
-            let mut socket =
-                Socket::open(&exchange.http, keys.first().context("no account")?, false)?;
-            for key in &keys {
-                socket.call(signed(key, "userDataStream.subscribe.signature", json!({})))?;
-            }
-            Streams::Spot(Box::new(socket))
-        };
+        let streams = Streams::open(exchange, &keys, options.futures)?;
         let time = exchange.get("/api/v3/time")?["serverTime"].as_i64();
         let clock_lag = time
             .filter(|_| !options.market.is_empty())
@@ -98,6 +84,7 @@ impl Observer {
             self.apply(account, &event)
                 .with_context(|| format!("an event lacks a field: {event}"))?;
         }
+        self.streams.replace_if_old(exchange, &self.keys)?;
         self.now = self.record.last().filter(|_| self.gap.is_some()).map_or(began, |it| it.time);
         Ok(())
     }
@@ -160,6 +147,34 @@ impl Observer {
 }
 
 impl Streams {
+    fn open(exchange: &Exchange, keys: &[Credentials], is_futures: bool) -> Result<Streams> {
+        if is_futures {
+            let listen = |key| {
+                let response = exchange.signed(key, "POST", LISTEN_KEY, &[])?;
+                let listen_key = response["listenKey"].as_str().context("no listen key")?;
+                Socket::connect(&exchange.http, &format!("private/ws/{listen_key}"))
+            };
+            return Ok(Streams::Futures(keys.iter().map(listen).collect::<Result<_>>()?, now()));
+        }
+        let mut socket = Socket::open(&exchange.http, keys.first().context("no account")?, false)?;
+        for key in keys {
+            socket.call(signed(key, "userDataStream.subscribe.signature", json!({})))?;
+        }
+        Ok(Streams::Spot(Box::new(socket)))
+    }
+
+    /// Only simulated runs last so long. Their bot sleeps meanwhile, so no event falls between the two connections.
+    fn replace_if_old(&mut self, exchange: &Exchange, keys: &[Credentials]) -> Result<()> {
+        let (is_old, is_futures) = match self {
+            Streams::Spot(socket) => (socket.is_old(), false),
+            Streams::Futures(sockets, _) => (sockets.iter().any(Socket::is_old), true),
+        };
+        if is_old {
+            *self = Streams::open(exchange, keys, is_futures)?;
+        }
+        Ok(())
+    }
+
     /// The new events with their accounts. A request is answered after all events that were published before it.
     fn read(&mut self, exchange: &Exchange, keys: &[Credentials]) -> Result<Vec<(u64, Value)>> {
         let mut events = Vec::new();

@@ -104,7 +104,7 @@ impl Setup {
 
     pub(super) fn keep_market_alive(&mut self) -> Result<()> {
         let connected = self.observer.record.first().map_or(Millis::MAX, |it| it.time);
-        self.market.keep_alive(now().saturating_sub(connected))
+        self.market.keep_alive(&self.exchange, now().saturating_sub(connected))
     }
 
     /// Whether the bot has had the chance to react to the last market step. Only simulated time is cheap enough to wait

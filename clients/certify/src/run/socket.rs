@@ -10,6 +10,8 @@ use crate::clock::{self, Millis, now};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const IDLE_MAX: Millis = 10_000;
+/// The exchange ends every connection after 24 hours.
+const AGE_MAX: Millis = 23 * 3_600_000;
 /// A futures stream is closed if it gets more than 10 messages in a second, and a pong is one of them.
 const FLUSH_INTERVAL: Millis = 125;
 
@@ -26,6 +28,7 @@ pub(super) struct Socket {
     socket: sdk::Socket,
     next_flush: Millis,
     last_use: Millis,
+    opened: Millis,
 }
 
 impl Socket {
@@ -40,7 +43,12 @@ impl Socket {
     pub(super) fn connect(http: &str, path: &str) -> Result<Socket> {
         let socket =
             sdk::Socket::open(&http.replacen("http", "ws", 1), &format!("/{path}"), TIMEOUT)?;
-        Ok(Socket { socket, next_flush: now(), last_use: now() })
+        Ok(Socket { socket, next_flush: now(), last_use: now(), opened: now() })
+    }
+
+    /// Whether its owner has to replace it.
+    pub(super) fn is_old(&self) -> bool {
+        now() >= self.opened + AGE_MAX
     }
 
     /// The user data events that arrived between responses, with their envelopes.
