@@ -10,9 +10,6 @@ use crate::text::Millis;
 /// Each further seed begins a fault this much later, and starts over at the limit.
 const MOMENT_DELAY: Millis = 1_300;
 const MOMENT_DELAY_MAX: Millis = 5_000;
-/// Binance counts the request weight per minute, so the wait after a 429 is never longer.
-const WAIT_MAX_S: u64 = 60;
-const WAIT_MARGIN_S: u64 = 5;
 
 /// The control runs of a scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,22 +57,6 @@ impl Scenario {
             variants.push(scenario);
         }
         variants
-    }
-
-    /// Makes the wait of the built-in rate limit outlast the pause that the bot makes anyway, if Binance has such a wait.
-    pub(crate) fn outlasting(&self, pause: Millis) -> Scenario {
-        let mut scenario = self.clone();
-        let is_rate_limit = self.file.is_none() && self.checks.first() == Some(&Check::Hammer);
-        let seconds = pause.div_ceil(1_000) + WAIT_MARGIN_S;
-        if is_rate_limit
-            && seconds <= WAIT_MAX_S
-            && let (Some(rule), Some(step)) =
-                (scenario.rules.first_mut(), scenario.steps.last_mut())
-        {
-            step.after.0 = step.after.0.max(seconds * 1_000);
-            rule.insert("for".to_owned(), format!("{}ms", step.after.0).into());
-        }
-        scenario
     }
 
     /// Aims the first rule, and all with the same `on`, at the target.

@@ -36,7 +36,7 @@ pub struct Habits {
     /// It places orders on both sides.
     pub(crate) has_exit: bool,
     /// The longest time between two of its requests, for a bot with a slow loop or in a moving market. Otherwise 0.
-    pub(crate) pause: Millis,
+    pub(super) pause: Millis,
     /// The FIX dialects in which it places orders. If it places none, those in which it logs on.
     pub(crate) dialects: BTreeSet<Dialect>,
     /// It gets reports on a standard FIX session.

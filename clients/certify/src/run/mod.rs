@@ -126,7 +126,6 @@ fn run_seed(
     finished(calm_verdict.clone())?;
 
     let possible = others.iter().filter(|it| it.obstacle(habits).is_none());
-    let possible = possible.map(|scenario| scenario.outlasting(habits.pause));
     let variants =
         Vec::from_iter(possible.flat_map(|it| it.variants(&targets, moment)).map(|scenario| {
             let has_own = scenario.controls() == Controls::Own;

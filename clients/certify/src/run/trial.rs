@@ -333,7 +333,8 @@ impl<'a> Trial<'a> {
         let last_order =
             self.setup.observer.orders.values().next_back().map(|order| order.accepted);
         let watched = timing.resend_time(options, last_order > Some(self.steps.last));
-        self.job.scenario.checks.contains(&Check::Twice) && now() < self.steps.last + watched
+        self.job.scenario.checks.iter().any(|check| matches!(check, Check::Twice | Check::Orphan))
+            && now() < self.steps.last + watched
     }
 
     /// One step follows the fault, and more while the bot places no order.
