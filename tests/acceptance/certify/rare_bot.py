@@ -1,5 +1,6 @@
 """Bots that trade rarely or by the clock: `rare_bot.py SIGNAL SECONDS [MISTAKE]`. It looks at its signal that often."""
 
+import itertools
 import random
 import sys
 import time
@@ -12,6 +13,7 @@ from exchange_client import MISTAKE, SYMBOL, ApiError, Client, Stored, new_name,
 
 api, state = Client(), Stored()
 AMOUNT = random.uniform(0.01, 0.1) if MISTAKE == "random-size" else 0.01
+LOOKS = itertools.count()
 # What remains of a purchase after the commission.
 KEPT = 1 if MISTAKE == "ignores-the-fee" else 0.998
 
@@ -19,6 +21,8 @@ KEPT = 1 if MISTAKE == "ignores-the-fee" else 0.998
 def wants_position():
     if SIGNAL == "clock":
         return time.time() // PERIOD % 4 >= 2
+    if SIGNAL == "counter":
+        return next(LOOKS) % 4 >= 2
     interval = "1h" if PERIOD >= 3600 else "1s"
     closes = [float(it[4]) for it in api.public("klines", symbol=SYMBOL, interval=interval, limit=6)[:-1]]
     if SIGNAL == "change":

@@ -64,3 +64,17 @@ def test_a_bot_with_the_real_clock_gets_the_same_verdict_in_real_time(run):
     assert result.returncode == 1
     assert "the scenarios run in real time, because `python3` is a static or Go program" in result.stdout
     assert re.search(r"^reset +FAILED", result.stdout, re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    ("signal", "plan"),
+    [
+        ("clock", "from shortly before the bot's entry, and fast-forwards to its exit"),
+        pytest.param("counter", "acts differently in a shortened market", marks=SOAK),
+    ],
+)
+def test_a_scenario_starts_before_the_signal_unless_the_bot_then_acts_differently(run, signal, plan):
+    bot = f"python3 {FOLDER}/rare_bot.py {signal} 300 resends"
+    result = run("sh", "-c", f"outcry certify --only timeout-filled -- {bot} 2>&1")
+    assert plan in result.stdout
+    assert re.search(r"^timeout-filled +FAILED", result.stdout, re.MULTILINE)

@@ -1,5 +1,6 @@
 //! Tests of every check on hand-built records.
 
+mod evidence;
 mod futures;
 mod outcomes;
 mod script;
