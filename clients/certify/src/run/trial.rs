@@ -208,8 +208,7 @@ impl<'a> Trial<'a> {
         let is_in_fault = is_fault_run && !self.steps.are_over();
         if !self.plan.timing.is_standing() && self.connected.is_some() && !is_in_fault {
             // A bot that still has to react needs all its turns.
-            let is_reacting = is_fault_run && (self.decided.is_none() || self.may_resend())
-                || !self.setup.has_had_turn();
+            let is_reacting = is_fault_run && self.is_watched() || !self.setup.has_had_turn();
             let until = match self.plan.timing {
                 Timing::Moving(replay) if !is_reacting && now() >= replay.fast_forward_from => {
                     replay.fast_forward_until
@@ -228,7 +227,14 @@ impl<'a> Trial<'a> {
         let elapsed = now() - self.started;
         match self.plan.timing {
             Timing::Real | Timing::Simulated { .. } => self.is_complete(),
-            Timing::Moving(replay) => Ok(self.is_complete()? && now() >= replay.end),
+            Timing::Moving(replay) => {
+                // A comparison with the control runs holds only at the end, when all have met the same signals.
+                let may_end_early =
+                    self.job.role == Role::Fault && self.job.scenario.controls() == Controls::None;
+                Ok(self.is_complete()?
+                    && (now() >= replay.end
+                        || may_end_early && self.outcomes().contains(&Outcome::Failed)))
+            }
             Timing::Search { patience_factor } => {
                 let is_complete = self.is_complete()?;
                 let options = self.plan.options;
@@ -327,14 +333,18 @@ impl<'a> Trial<'a> {
         Ok(false)
     }
 
-    /// The code that has placed an order may only be pausing before it sends it again, while other code goes on.
-    fn may_resend(&self) -> bool {
+    /// Whether the bot's time to react to the fault still lasts.
+    fn is_watched(&self) -> bool {
         let Plan { timing, options, .. } = self.plan;
         let last_order =
             self.setup.observer.orders.values().next_back().map(|order| order.accepted);
-        let watched = timing.resend_time(options, last_order > Some(self.steps.last));
-        self.job.scenario.checks.iter().any(|check| matches!(check, Check::Twice | Check::Orphan))
-            && now() < self.steps.last + watched
+        now() < self.steps.last + timing.resend_time(options, last_order > Some(self.steps.last))
+    }
+
+    /// The code that has placed an order may only be pausing before it sends it again, while other code goes on.
+    fn may_resend(&self) -> bool {
+        let mut checks = self.job.scenario.checks.iter();
+        checks.any(|check| matches!(check, Check::Twice | Check::Orphan)) && self.is_watched()
     }
 
     /// One step follows the fault, and more while the bot places no order.
