@@ -27,7 +27,8 @@ CLOCK_WAITS = {
     "doubling": "while is_instant(range(steps)): steps *= 2",
 }
 WAITING_BOT = """
-import runpy, time
+import time, dip
+first_trade = time.time_ns() + 60 * 10**9
 def is_instant(work):
     began = time.monotonic_ns()
     sum(work)
@@ -35,7 +36,9 @@ def is_instant(work):
 for _ in range(20):
     began, steps = time.monotonic_ns(), 16
     {}
-runpy.run_path("dip.py", run_name="__main__")
+time.sleep((first_trade - time.time_ns() - 1000) / 1e9)
+dip.trade()
+dip.sleep()
 """
 
 
@@ -78,7 +81,7 @@ def test_other_ways_to_wait_have_them_too(shell, flags, bot):
 @pytest.mark.parametrize("wait", CLOCK_WAITS)
 def test_the_clock_moves_for_a_bot_that_reads_it_until_it_changes(shell, wait):
     (shell.folder / "waiting.py").write_text(WAITING_BOT.format(CLOCK_WAITS[wait]))
-    assert shell.backtest("--skip-idle -- python3 waiting.py sleep")["fillList"] == lockstep_fills(shell)
+    assert shell.backtest("--skip-idle -- python3 waiting.py")["fillList"] == lockstep_fills(shell)
 
 
 def test_the_clock_waits_for_the_bots_database(shell):
