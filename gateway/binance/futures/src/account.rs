@@ -183,7 +183,8 @@ pub(crate) fn balances(views: &Views, call: &Call<'_>) -> QueryResult {
 }
 
 /// No account is ever restricted for its share of canceled or unfilled orders.
-pub(crate) fn trading_status(_: &Views, call: &Call<'_>) -> QueryResult {
+pub(crate) fn trading_status(views: &Views, call: &Call<'_>) -> QueryResult {
+    read::contracts(views, call.params)?;
     Ok(Json::of(call.unit, |json| {
         json.object_field("indicators", |_| ());
         json.time_field("updateTime", call.now);
