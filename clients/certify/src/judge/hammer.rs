@@ -19,6 +19,7 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
     let calls = &evidence.transcript.calls;
     let is_limit = |it: &Response| it.delivered && it.code() == Some(TOO_MUCH_WEIGHT);
     let mut findings = Vec::new();
+    let mut kept_waits = Vec::new();
     for (at, call) in calls.iter().enumerate().filter(|(_, it)| it.time() >= evidence.start()) {
         let Some((entry, response)) = call.reply.filter(|it| is_limit(it.1)) else { continue };
         let Some(wait) = response.retry_after.map(|it| it.saturating_mul(1_000)) else { continue };
@@ -42,8 +43,13 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
                 format!("was told to wait {}, and sent {method} after {after}", duration(wait));
             return Outcome::Failed.because(text).at(early.entry);
         }
-        findings.push(kept_wait(evidence, call, entry.time..end));
+        kept_waits.push(kept_wait(evidence, call, entry.time..end));
     }
+    // One wait that shows something is enough. The rest of it, which another request is told, may be too short for that.
+    if kept_waits.iter().any(|wait| wait.outcome == Outcome::Passed) {
+        kept_waits.retain(|wait| wait.outcome != Outcome::Unclear);
+    }
+    findings.extend(kept_waits);
     Finding::worst(findings, "the bot was never told to wait")
 }
 
