@@ -212,7 +212,14 @@ impl Recovery<'_> {
                 |time: Millis| time > control.stage(control.steps_at(time)).start + TIMING_NOISE;
             control.requests.iter().any(|it| *it > control.start + from && is_scheduled(*it))
         };
-        let has_reacted = self.run.requests.last() >= Some(&evidence.case.began);
+        // On simulated time, a reaction can have the time of the fault.
+        let first_hit = evidence.case.record.iter().find(|entry| entry.rule().is_some());
+        let has_reacted = evidence.transcript.calls.iter().any(|call| {
+            let is_after_hit = first_hit.is_some_and(|hit| hit.number < call.entry.number);
+            call.is_success()
+                && call.request.is_signed()
+                && (is_after_hit || call.time() > evidence.case.began)
+        });
         if has_reacted && !evidence.case.controls.iter().any(|control| has_scheduled(control, 0)) {
             let text =
                 "has the same orders as without the fault, and waits for events as it does there";

@@ -106,7 +106,7 @@ fn an_opposite_futures_position_that_may_be_a_mistake_does_not_pass() {
         if is_short_in_calm {
             script.control(trade(&mut Script::new(), 1, "SELL", false).wait(10));
         }
-        check(trade(&mut script, 3, "SELL", false).wait(5_000), Check::Phantom, outcome, "");
+        check(trade(&mut script, 3, "SELL", false).wait(61_000), Check::Phantom, outcome, "");
     }
 }
 

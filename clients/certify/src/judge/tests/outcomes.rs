@@ -206,3 +206,13 @@ fn a_quote_must_follow_the_price_as_it_does_without_the_fault() {
         check(script.control(&control), Check::Stale, outcome, "without the fault, 102");
     }
 }
+
+#[test]
+fn a_bot_that_has_reacted_to_the_fault_and_then_waits_for_events_is_not_stuck() {
+    let mut script = bidding();
+    let query = json!({ "origClientOrderId": "a", "timestamp": "1" });
+    script.wait(1).call("order.status", query, order(1, "NEW", "0"));
+    script.over = script.now;
+    script.wait(61_000).control(bidding().wait(70_000));
+    check(&script, Check::Stuck, Passed, "waits for events");
+}

@@ -30,6 +30,8 @@ pub(super) struct Script {
     last_request: u64,
     last_order: u64,
     pub(super) now: Millis,
+    /// The end of the fault.
+    pub(super) over: Millis,
     pub(super) habits: Habits,
     pub(super) facts: Facts,
     steps: Vec<(Millis, MarketStep)>,
@@ -38,7 +40,7 @@ pub(super) struct Script {
 
 impl Script {
     pub(super) fn new() -> Script {
-        Script { now: FAULT, ..Script::default() }
+        Script { now: FAULT, over: FAULT, ..Script::default() }
     }
 
     pub(super) fn trace(&self) -> Trace {
@@ -78,7 +80,7 @@ impl Script {
             controls,
             has_more_steps: false,
             began: FAULT,
-            over: FAULT,
+            over: self.over,
             now: *now,
             patience: 60_000,
             is_calm: false,
