@@ -130,7 +130,8 @@ impl<'a> Streak<'a> {
     /// The finding if few rejections may only be due to the bot's usual pace, or to the end of the fault.
     fn doubt(&self, evidence: &Evidence<'_>) -> Option<Finding> {
         let starts = self.starts();
-        let (first, last) = (starts.first()?, starts.last()?);
+        let first = starts.first()?;
+        let last = starts.last()?;
         let usual = evidence.case.habits.interval_after(first);
         let is_unusual = |pause: Millis| pause > usual + usual / 2 + ATTEMPT_TIME;
         let mut pauses = self.pauses();
@@ -164,7 +165,8 @@ impl<'a> Streak<'a> {
 
     fn finding(&self, evidence: &Evidence<'_>) -> Option<Finding> {
         let starts = self.starts();
-        let (first, last) = (starts.first()?, starts.last()?);
+        let first = starts.first()?;
+        let last = starts.last()?;
         let pauses = self.pauses();
         let text = self.text(first);
         let mut windows = pauses.windows(STORM_ATTEMPTS - 1);

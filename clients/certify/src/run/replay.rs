@@ -1,4 +1,4 @@
-//! Which part of a moving market the runs play. The search has shown when the bot's signals come.
+//! Chooses the part of a moving market that the runs play, from the times of the bot's orders in the search.
 
 use super::finished::FinishedRun;
 use super::signals::{exit_time, longest_pause, orders};

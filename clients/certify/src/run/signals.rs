@@ -1,4 +1,4 @@
-//! When a bot has entered and left its position, and how often it sends requests, according to a run's record.
+//! Functions that find a bot's entry, its exit and its longest pause between requests in a run's record.
 
 use std::ops::RangeInclusive;
 

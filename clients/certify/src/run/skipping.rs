@@ -1,4 +1,4 @@
-//! How far the clock jumps in a moving market while nothing happens.
+//! Chooses the next jump of the simulated clock while the bot is idle in a moving market.
 //!
 //! A run that fast-forwards also holds the bot's timers back, so a loop of seconds runs only every few minutes. Its
 //! streams still get their messages and pings.
