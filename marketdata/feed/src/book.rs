@@ -161,6 +161,14 @@ impl Book {
         *known_from = if is_cut { ladder.first() } else { None };
     }
 
+    /// Ends a side that is cut at its deepest level, as far as the side is known. With `includes_new_levels`, it is
+    /// known down to that level.
+    pub(crate) fn end_at_last_level(&mut self, side: Side, includes_new_levels: bool) {
+        let Levels { ladder, known_from } = self.side_mut(side);
+        let last = ladder.first();
+        *known_from = if includes_new_levels { last } else { (*known_from).max(last) };
+    }
+
     /// After a merge, the book is complete as far as the other one is.
     pub fn take_known_depth(&mut self, other: &Book) {
         (self.bids.known_from, self.asks.known_from) =

@@ -29,6 +29,7 @@ pub mod time;
 pub mod update;
 pub mod url;
 mod venue;
+mod window;
 
 #[cfg(test)]
 mod tests;

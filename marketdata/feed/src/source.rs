@@ -70,6 +70,8 @@ pub struct Source {
     pub(crate) snapshot_levels: Option<usize>,
     /// The length at which it seems to have been cut, if that is less than the venue states.
     pub(crate) snapshot_cut: Option<usize>,
+    /// Set if the venue's snapshots come in its stream, which shows only the best levels.
+    pub(crate) window: Option<crate::window::Window>,
     /// Updates in a row whose ids were not above the book's, though their times were not older.
     pub(crate) repeats: u32,
     /// Set if the book may have missed an update: the deadline for an update that shows whether it has.
@@ -129,6 +131,7 @@ impl Source {
             snapshot_due: None,
             snapshot_levels: None,
             snapshot_cut: None,
+            window: None,
             repeats: 0,
             suspect_until: None,
             attempts: 0,

@@ -8,6 +8,7 @@ use crate::decimal::{Decimal, ScaleError};
 use crate::message::{Depth, Item, ParsedMessage};
 use crate::source::{BufferedUpdate, Source};
 use crate::venue::{Continuity, LastUpdate};
+use crate::window::Window;
 use protocol::feed::{
     FeedBookCommitted, FeedBookReset, FeedDepthChanged, FeedEvent, FeedLevelChanged, FeedState,
 };
@@ -286,6 +287,8 @@ impl SyncContext<'_> {
         }
         source.snapshot_levels = depth.levels_max;
         source.snapshot_cut = cut;
+        source.window =
+            self.connection.streams_snapshots.then(|| Window::of_snapshot(&book, levels_max));
         book.trim(self.changes);
         source.counts.checksums += u64::from(depth.checksum.is_some());
         source.counts.snapshots += 1;
@@ -402,6 +405,9 @@ impl SyncContext<'_> {
         if let Some(note) = rejected {
             self.revert(source, note, widened, sink);
             return false;
+        }
+        if let Some(window) = &mut source.window {
+            window.follow(&mut source.book, self.changes, absent);
         }
         source.book.trim(self.changes);
         let last = LastUpdate { update: depth.last, is_snapshot: false };

@@ -84,3 +84,37 @@ fn a_snapshot_is_cut_at_the_depth_that_it_declares() {
     harness.text(bitget("update", 11, 12, 0, "0@99 0@98/"));
     assert_eq!(harness.source().reason(), "the snapshot is used up");
 }
+
+/// A book whose window has the bids 99 to 96 and the asks 101 to 104.
+fn window_of_four() -> Harness {
+    let venue = Bitget::new(Version::V3, Product::Spot, Channel::Books);
+    let mut harness = Harness::new(venue, SessionOptions::default());
+    let snapshot = bitget("snapshot", 0, 10, 0, "1@99 1@98 1@97 1@96/1@101 1@102 1@103 1@104");
+    harness.text(snapshot.replace(r#""pseq""#, r#""maxDepth":"4","pseq""#));
+    harness
+}
+
+/// The whole prices down to which the bids and the asks are known.
+fn known_to(harness: &Harness) -> [u64; 2] {
+    let book = harness.source().book();
+    [Side::Buy, Side::Sell].map(|side| book.known_to(side).unwrap() / protocol::SCALE)
+}
+
+#[test]
+fn the_known_levels_move_with_the_window() {
+    let mut harness = window_of_four();
+    for step in 0..20 {
+        let [bid, ask] = [100 + step, 101 + step];
+        let levels = format!("1@{bid} 0@{}/0@{ask} 1@{}", bid - 4, ask + 4);
+        harness.text(bitget("update", 10 + step, 11 + step, 0, &levels));
+        assert_eq!((harness.state(), known_to(&harness)), (FeedState::Synced, [bid - 3, ask + 4]));
+    }
+}
+
+#[test]
+fn a_change_from_outside_the_window_makes_no_level_known() {
+    let mut harness = window_of_four();
+    harness.text(bitget("update", 10, 11, 0, "1@50/"));
+    harness.text(bitget("update", 11, 12, 0, "0@99/0@101 1@200"));
+    assert_eq!(known_to(&harness), [96, 104]);
+}
