@@ -86,8 +86,10 @@ pub trait Venue: fmt::Debug + Send + Sync {
 pub(crate) fn regional_advice(venue: &dyn Venue, status: u16) -> Option<String> {
     let alternative = venue.regional_alternative();
     is_regional_block(status).then(|| {
+        // Binance's firewall responds with 403 to too many requests as well.
+        let other_cause = if status == 403 { ". If it has worked before, you may have exceeded a rate limit: wait some minutes" } else { "" };
         format!(
-            "the venue does not serve your country or network. {alternative}, or set feed.proxy or --proxy"
+            "the venue does not serve your country or network. {alternative}, or set feed.proxy or --proxy{other_cause}"
         )
     })
 }

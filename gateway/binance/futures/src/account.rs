@@ -268,6 +268,7 @@ pub(crate) fn commission_rates(views: &Views, call: &Call<'_>) -> QueryResult {
         json.text_field("symbol", contract.symbol());
         json.rate_field("makerCommissionRate", rates.maker);
         json.rate_field("takerCommissionRate", rates.taker);
+        json.rate_field("rpiCommissionRate", 0_u32);
     }))
 }
 

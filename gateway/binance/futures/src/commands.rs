@@ -165,7 +165,18 @@ fn batch(
 fn batch_of_orders(state: &OrderState, call: &Call<'_>, build: OrderAction) -> ActionsResult {
     let too_many = ApiError::new(-4082, "Invalid number of batch place orders.");
     batch(call.params, "batchOrders", (BATCH_ORDERS_MAX, too_many), &|item| {
-        build(state, call, &Params::of_json(item).map_err(|_| ApiError::invalid("batchOrders"))?)
+        let params = Params::of_json(item).map_err(|_| ApiError::invalid("batchOrders"))?;
+        let is_json_false = || {
+            let order = serde_json::from_str::<serde_json::Value>(item.get());
+            order.is_ok_and(|order| order["reduceOnly"] == false)
+        };
+        if params.get("reduceOnly") == Some("false") && is_json_false() {
+            return Err(ApiError::new(
+                400,
+                "In a batch, 'reduceOnly' must be the string \"false\".",
+            ));
+        }
+        build(state, call, &params)
     })
 }
 

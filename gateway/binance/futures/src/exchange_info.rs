@@ -166,6 +166,7 @@ pub(crate) fn funding_info(views: &Views, call: &Call<'_>) -> Result<String, Api
 pub(crate) fn leverage_brackets(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     Ok(list(call.unit, read::contracts(views, call.params)?, |json, (_, contract)| {
         json.text_field("symbol", contract.symbol());
+        json.number_field("notionalCoef", 1_u32);
         json.array_field("brackets", |json| {
             for (number, range) in (1..).zip(contract.definition.ranges()) {
                 json.object(|json| {

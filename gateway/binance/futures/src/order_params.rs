@@ -164,10 +164,11 @@ impl<'a> OrderParams<'a> {
     /// Returns the position side, and whether the order is reduce-only.
     pub(crate) fn position(&self) -> Result<(PositionSide, bool), ApiError> {
         let (side, is_reduce_only) = (read::position_side(self.params)?, self.flag("reduceOnly")?);
-        match is_reduce_only && side != PositionSide::Both {
-            true => Err(ApiError::not_required("reduceonly")),
-            false => Ok((side, is_reduce_only)),
+        // In hedge mode Binance rejects the parameter even if it is false.
+        if side != PositionSide::Both && self.params.has("reduceOnly") {
+            return Err(ApiError::not_required("reduceonly"));
         }
+        Ok((side, is_reduce_only))
     }
 
     /// Whether the response shows the order as it was accepted, and not its result.

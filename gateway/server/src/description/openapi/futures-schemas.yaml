@@ -446,9 +446,10 @@
         type: { type: integer }
     FuturesBrackets:
       type: object
-      required: [symbol, brackets]
+      required: [symbol, notionalCoef, brackets]
       properties:
         symbol: { type: string }
+        notionalCoef: { type: number }
         brackets: { type: array, items: { $ref: "#/components/schemas/FuturesBracket" } }
     FuturesBracket:
       type: object
@@ -462,11 +463,12 @@
         cum: { type: number }
     FuturesCommission:
       type: object
-      required: [symbol, makerCommissionRate, takerCommissionRate]
+      required: [symbol, makerCommissionRate, takerCommissionRate, rpiCommissionRate]
       properties:
         symbol: { type: string }
         makerCommissionRate: { $ref: "#/components/schemas/Decimal" }
         takerCommissionRate: { $ref: "#/components/schemas/Decimal" }
+        rpiCommissionRate: { $ref: "#/components/schemas/Decimal" }
     FuturesIncome:
       type: object
       required: [symbol, incomeType, income, asset, info, time, tranId, tradeId]
