@@ -174,11 +174,11 @@ impl Evidence {
         let times = Vec::from_iter(times.filter(|time_ms| *time_ms <= disaster.requested_ms));
         let lost_ms =
             times.iter().max().zip(times.iter().min()).map_or(0, |(last, first)| last - first);
-        let too_long = (lost_ms > lag_ms)
-            .then(|| format!("{lost_ms} ms are lost, and a lag of {lag_ms} ms was reported"));
-        let passed = format!(
-            "the {span_ms} ms after the reported time are lost, within the reported lag of {lag_ms} ms"
-        );
+        let too_long = (lost_ms > lag_ms).then(|| {
+            format!("{lost_ms} ms are lost, and the promotion had warned of only {lag_ms} ms")
+        });
+        let passed =
+            format!("{span_ms} ms are lost, and the promotion had warned of up to {lag_ms} ms");
         verdict("reported loss", earlier.chain(too_long), passed)
     }
 

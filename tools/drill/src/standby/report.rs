@@ -82,8 +82,8 @@ impl Report {
     fn return_text(&self) -> String {
         let Loss { before_promotion, before_fence, unacknowledged, .. } = self.loss;
         format!(
-            "When the old primary returned, it acknowledged {before_fence} more orders before it was fenced. With \
-             {unacknowledged} that got no response, lost.json lists {}.",
+            "lost.json lists {} orders: the {before_promotion} that were lost with the site, {before_fence} that the \
+             old primary acknowledged when it returned, before it was fenced, and {unacknowledged} that got no response.",
             before_promotion + before_fence + unacknowledged
         )
     }
@@ -91,7 +91,7 @@ impl Report {
     pub(super) fn text(&self) -> String {
         let [median, p99] = self.lag_ms;
         let mut text = format!(
-            "With {} ms of delay each way, the lag was {median} ms (median) and {p99} ms (p99).\n\n",
+            "With {} ms of delay each way, the standby's lag before the fault was {median} ms (median) and {p99} ms (p99).\n\n",
             self.delay_ms
         );
         for [name, recovery, orders, span] in
@@ -126,7 +126,7 @@ impl Report {
         let mut body = format!(
             "<p class=\"state {class}\">{word}</p>\n<h1>{sentence}</h1>\n<dl class=\"totals\">\
              <div><dt>Nodes of the primary<dd>{nodes}</div><div><dt>Delay each way<dd>{delay_ms} ms</div>\
-             <div><dt>Lag, median / p99<dd>{median} / {p99} ms</div><div><dt>Orders<dd>{orders}</div></dl>\n\
+             <div><dt>Lag before the fault, median / p99<dd>{median} / {p99} ms</div><div><dt>Orders<dd>{orders}</div></dl>\n\
              <h2>Results</h2>\n<table><thead><tr>{}</thead>\n",
             HEADINGS.map(|heading| format!("<th scope=\"col\">{heading}")).concat()
         );
