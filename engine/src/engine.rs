@@ -3,6 +3,7 @@
 
 use crate::event_buffer::EventBuffer;
 use crate::fix_connections::{FixConnections, is_logon};
+use crate::futures::risk::PriceStage;
 use crate::futures::state::Futures;
 use crate::gateways::{GatewaySlot, Gateways};
 use crate::matching::slab::{Order, Phase};
@@ -30,7 +31,7 @@ use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 15;
+pub const RULES_VERSION: u32 = 16;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -300,7 +301,8 @@ impl Engine {
         let sets_prices = matches!(header.kind, SetContractPrices::KIND | SettleFunding::KIND);
         if is_tick || (sets_prices && result.is_ok()) {
             self.run_consequences(before, out);
-            self.run_liquidations(before, out);
+            let stage = if is_tick { PriceStage::Settled } else { PriceStage::Moving };
+            self.run_liquidations(stage, before, out);
         } else if !self.traded.is_empty() {
             self.run_consequences(before, out);
         }

@@ -10,6 +10,7 @@ part! {
     /// Together with an instrument's assets, it determines the price and the volume of every second.
     #[derive(Default)]
     pub struct PriceModel {
+        /// The low 32 bits are the user's seed, and the high ones [the series](PriceModel::series).
         pub seed: u64,
         /// Second 0 of the random paths. Instruments with the same seed and origin move together.
         pub origin: Stamp,
@@ -37,6 +38,21 @@ impl PriceModel {
 
     pub const fn is_none(&self) -> bool {
         self.price.is_zero()
+    }
+
+    /// Selects one of many independent sets of paths for the user's seed. Models from before rules version 16 have
+    /// series 0, whose prices rise on average.
+    pub const fn series(&self) -> u32 {
+        (self.seed >> 32) as u32
+    }
+
+    pub const fn in_series(self, series: u32) -> PriceModel {
+        PriceModel { seed: (series as u64) << 32 | self.seed as u32 as u64, ..self }
+    }
+
+    /// Whether the price was set at most this long before or after `now`.
+    pub const fn was_set_within(&self, span_ns: u64, now: Stamp) -> bool {
+        self.time.0.abs_diff(now.0) <= span_ns
     }
 
     pub fn is_valid(&self) -> bool {

@@ -48,6 +48,10 @@ pub const RULES_NO_TOUCH_FILLS: u32 = 14;
 /// From this version on, an exchange can be fenced and promoted (docs/internals/rules-venue.md §34).
 pub const RULES_EPOCHS: u32 = 15;
 
+/// From this version on, positions that share their margin are liquidated only after all their prices have moved, and
+/// generated markets continue after a jump or a pause (docs/internals/rules-venue.md §35).
+pub const RULES_JOINT_PRICES: u32 = 16;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

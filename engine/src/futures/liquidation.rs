@@ -3,7 +3,7 @@
 
 use crate::engine::{CheckResult, EVENTS_PER_COMMAND_MAX, Engine, require};
 use crate::event_buffer::EventBuffer;
-use crate::futures::risk::MarginGroup;
+use crate::futures::risk::{MarginGroup, PriceStage};
 use crate::futures::settle::{Execution, PositionKey};
 use crate::futures::state::Holding;
 use crate::matching::order_index::OrderIndex;
@@ -18,16 +18,21 @@ use protocol::synthetic::TradeIdsSkipped;
 use protocol::*;
 
 impl Engine {
-    pub(crate) fn is_liquidation_due(&mut self) -> bool {
-        self.next_liquidation().is_some()
+    pub(crate) fn is_liquidation_due(&mut self, stage: PriceStage) -> bool {
+        self.next_liquidation(stage).is_some()
     }
 
     /// Liquidates until nobody is left or the command reaches its event limit. Runs the trigger queue after each
     /// liquidation. `before` is the buffer's count at the command's start.
     #[inline(never)]
-    pub(crate) fn run_liquidations(&mut self, before: u32, out: &mut EventBuffer) {
+    pub(crate) fn run_liquidations(
+        &mut self,
+        stage: PriceStage,
+        before: u32,
+        out: &mut EventBuffer,
+    ) {
         while out.count().wrapping_sub(before) <= EVENTS_PER_COMMAND_MAX
-            && let Some(group) = self.next_liquidation()
+            && let Some(group) = self.next_liquidation(stage)
         {
             self.liquidate(&group, out);
             self.run_consequences(before, out);

@@ -23,7 +23,7 @@ mod orders;
 mod prices;
 pub(crate) mod records;
 mod reduce_only;
-mod risk;
+pub(crate) mod risk;
 mod settings;
 mod settle;
 mod snapshot;

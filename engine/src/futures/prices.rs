@@ -137,7 +137,12 @@ impl Engine {
                 (prices.index, prices.mark) = (middle, middle);
             }
             if self.now >= prices.next_funding {
-                let (latest, next) = contract.definition().funding_times(self.now);
+                // A generated market goes on while the exchange is stopped. Each tick makes one missed payment.
+                let catches_up = self.rules >= rules::RULES_JOINT_PRICES
+                    && market.price_model.is_some()
+                    && prices.next_funding != Stamp(0);
+                let due = if catches_up { prices.next_funding } else { self.now };
+                let (latest, next) = contract.definition().funding_times(due);
                 prices.next_funding = next;
                 paid =
                     Some(latest).filter(|it| *it > contract.funded_until && !prices.mark.is_zero());

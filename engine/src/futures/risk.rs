@@ -9,12 +9,24 @@ use crate::futures::state::Holding;
 use crate::order_manager::ledger::Row;
 use alloc::vec::Vec;
 use protocol::futures::*;
+use protocol::rules::RULES_JOINT_PRICES;
 use protocol::*;
 
 /// Rounding changes a position's equity less maintenance margin by less than this.
 const ROUNDING: Amount = Amount(64);
 const FALL: usize = 0;
 const RISE: usize = 1;
+/// After a generated price has jumped, the marks of all its contracts have followed within this time.
+const JUMP_SETTLES_NS: u64 = 5 * SECOND_NS;
+
+/// Each contract's price has a command of its own, so those of one moment arrive one after another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PriceStage {
+    /// Other contracts may still have the prices of the moment before.
+    Moving,
+    /// A tick has ended the moment.
+    Settled,
+}
 
 /// Positions that are liquidated together: one isolated position, or all cross positions of one wallet.
 #[derive(Debug, Clone)]
@@ -65,8 +77,8 @@ impl Engine {
     }
 
     /// Returns the first group to liquidate, of the account with the lowest id. An account whose liquidation has to
-    /// wait for a contract to trade again stays among the changed ones.
-    pub(super) fn next_liquidation(&mut self) -> Option<MarginGroup> {
+    /// wait stays among the changed ones.
+    pub(super) fn next_liquidation(&mut self, stage: PriceStage) -> Option<MarginGroup> {
         let mut from = AccountId::NONE;
         while let Some(&account) = self.futures.changed.range(from..).next() {
             from = account.next();
@@ -77,7 +89,9 @@ impl Engine {
                 self.store_checks(account, &groups);
                 self.futures.changed.remove(&account);
                 self.futures.account_mut(account).is_changed = false;
-            } else if let Some(group) = below.find(|group| self.is_trading(group)) {
+            } else if let Some(group) =
+                below.find(|group| self.is_trading(group) && !self.awaits_prices(group, stage))
+            {
                 return Some(group.clone());
             }
         }
@@ -88,6 +102,21 @@ impl Engine {
         let markets =
             group.positions.iter().map(|key| self.market(self.futures.holding(key.0).instrument));
         markets.into_iter().all(|market| market.rules.status == InstrumentStatus::Trading)
+    }
+
+    /// Whether one leg of a hedge may have moved without the other (docs/internals/rules-venue.md §35).
+    fn awaits_prices(&self, group: &MarginGroup, stage: PriceStage) -> bool {
+        let mut holdings = Vec::from_iter(group.positions.iter().map(|(holding, _)| *holding));
+        holdings.dedup();
+        let moving =
+            holdings.iter().map(|index| self.market(self.futures.holding(*index).instrument));
+        let mut moving = moving.filter(|market| !market.contract().prices.is_pinned);
+        self.rules >= RULES_JOINT_PRICES
+            && moving.clone().count() > 1
+            && moving.any(|market| {
+                let has_jumped = market.generated_price(JUMP_SETTLES_NS, self.now).is_some();
+                has_jumped || stage == PriceStage::Moving && market.mirror.is_some()
+            })
     }
 
     /// Stores the marks at which the account must be checked again. Each position gets an equal share of what its

@@ -8,6 +8,7 @@ use super::mirrored::{SourceEntry, SyntheticState};
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
 use crate::futures::mark_path::MarkPath;
+use crate::futures::risk::PriceStage;
 use protocol::mirror::{CrossingPolicy, ImpactPolicy};
 use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_RECORDED_VOLUME, RULES_SYNTHETIC_BOOK};
 use protocol::synthetic::*;
@@ -168,12 +169,13 @@ impl PointPlayer<'_> {
     fn run_orders_at(&mut self, price: Option<Price>, mark: Option<Price>, point: &SourcePoint) {
         self.move_mark(mark, point);
         self.run_due_orders(price);
-        if mark.is_some() && !self.is_in_sweep && self.mirror.engine.is_liquidation_due() {
+        let stage = PriceStage::Moving;
+        if mark.is_some() && !self.is_in_sweep && self.mirror.engine.is_liquidation_due(stage) {
             let before = self.mirror.out.count();
             self.emit_trades();
             self.mirror.publish_synthetic_book();
             self.mirror.engine.run_consequences(before, self.mirror.out);
-            self.mirror.engine.run_liquidations(before, self.mirror.out);
+            self.mirror.engine.run_liquidations(stage, before, self.mirror.out);
         }
     }
 

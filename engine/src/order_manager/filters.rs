@@ -91,12 +91,20 @@ impl Engine {
 
     fn check_percent_prices(&self, draft: &Draft<'_>, market: &Market) -> CheckResult {
         let filters = &market.definition().filters;
-        let fits = |minutes, up, down| {
-            let middle = market.filter_price(minutes, self.now);
-            middle.is_none_or(|middle| {
+        let fits = |minutes: u32, up, down| {
+            let fits_around = |middle| {
                 let out = |price| is_above(price, middle, up) || is_below(price, middle, down);
                 !draft.prices().any(out)
-            })
+            };
+            // After a large jump no order would fit, so the average could never follow.
+            let after_jump = || {
+                let span_ns = (u64::from(minutes) + 1) * MINUTE_NS;
+                market
+                    .generated_price(span_ns, self.now)
+                    .filter(|_| self.rules >= rules::RULES_JOINT_PRICES)
+            };
+            market.filter_price(minutes, self.now).is_none_or(fits_around)
+                || after_jump().is_some_and(fits_around)
         };
         if filters.has(filter::PERCENT_PRICE) {
             let band = &filters.percent_price;

@@ -8,7 +8,7 @@ use protocol::command::{DelistInstrument, SetSyntheticHistory};
 use protocol::event::{DelistingScheduled, InstrumentDelisted, SyntheticHistorySet};
 use protocol::instrument::SyntheticHistory;
 use protocol::price_model::{PriceModel, PriceModelSet, SetPriceModel};
-use protocol::rules::{RULES_BNB, RULES_PRICE_MODELS};
+use protocol::rules::{RULES_BNB, RULES_JOINT_PRICES, RULES_PRICE_MODELS};
 use protocol::*;
 
 impl Engine {
@@ -47,6 +47,8 @@ impl Engine {
         let history = match &market.price_model {
             Some(current) if !model.is_none() => current.history,
             None if !market.has_past() => model,
+            // The candles of the market that it has mirrored do not lead to the generated prices.
+            None if market.mirror.is_some() && self.rules >= RULES_JOINT_PRICES => model,
             _ => none,
         };
         let event = PriceModelSet { instrument, model, history };
@@ -101,6 +103,12 @@ impl Market {
             || self.price_model.is_some()
             || self.last_trade.is_some()
             || self.mirror.is_some()
+    }
+
+    /// The price of its price model, if that was set within this time of `now`.
+    pub(crate) fn generated_price(&self, span_ns: u64, now: Stamp) -> Option<Price> {
+        let model = &self.price_model.as_ref()?.model;
+        model.was_set_within(span_ns, now).then_some(model.price)
     }
 
     /// The event that states its scheduled delisting, if it has one.

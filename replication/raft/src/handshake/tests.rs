@@ -79,6 +79,7 @@ fn the_schemas_of_futures_are_announced_only_once_their_rules_are_in_force() {
     assert_eq!(schemas(RULES_FIX), before.map(u64::to_le_bytes).concat());
     assert_ne!(schemas(RULES_FUTURES), schemas(RULES_FIX));
     assert_ne!(schemas(RULES_RECORDED_VOLUME), schemas(RULES_FUTURES));
+    assert_ne!(schemas(RULES_JOINT_PRICES), schemas(RULES_EPOCHS));
     let newest = Hello { rules: RULES_FUTURES, ..hello(1, 7) };
     assert_eq!(Hello::read(&newest.to_bytes()), Some(newest));
 }

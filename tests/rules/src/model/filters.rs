@@ -81,8 +81,11 @@ impl Model {
         let OrderRequest { instrument, side, .. } = order.request;
         let filters = &self.instrument(instrument).definition.filters;
         let fails = |minutes: u32, up: u64, down: u64| {
-            let middle = self.filter_price(instrument, minutes);
-            middle.is_some_and(|it| prices.iter().any(|price| is_outside(*price, it, up, down)))
+            let fails_around =
+                |middle| prices.iter().any(|price| is_outside(*price, middle, up, down));
+            let generated = self.new_generated_price(instrument, (u64::from(minutes) + 1) * 60);
+            self.filter_price(instrument, minutes).is_some_and(fails_around)
+                && generated.is_none_or(fails_around)
         };
         let band = filters.percent_price;
         if filters.has(filter::PERCENT_PRICE)

@@ -57,6 +57,13 @@ impl Model {
         Ok(())
     }
 
+    /// The price of a model whose time is at most this many seconds from now. (§35)
+    pub(super) fn new_generated_price(&self, id: InstrumentId, seconds: u64) -> Option<Price> {
+        let model = self.instrument(id).price_model?.model;
+        let is_new = model.time.0.abs_diff(self.now) <= seconds * SECOND_NS;
+        (self.rules >= 16 && is_new).then_some(model.price)
+    }
+
     pub(super) fn delist_instrument(&mut self, command: &DelistInstrument) -> CheckResult {
         if self.rules < 5 {
             return Err(RejectReason::UnknownRules);

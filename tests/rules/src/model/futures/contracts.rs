@@ -218,7 +218,14 @@ impl Model {
             if let Some(middle) = middle.filter(|_| is_new_second && !prices.is_pinned) {
                 (prices.index, prices.mark) = (middle, middle);
             }
-            let (time, next) = self.funding_times(&contract.definition);
+            let (mut time, mut next) = self.funding_times(&contract.definition);
+            let is_generated =
+                self.rules >= 16 && self.instrument(instrument).price_model.is_some();
+            if is_generated && prices.next_funding.0 > 0 {
+                let interval = next.0 - time.0;
+                time = Stamp(prices.next_funding.0 / interval * interval);
+                next = Stamp(time.0 + interval);
+            }
             let is_due = prices.next_funding.0 <= self.now;
             if is_due {
                 prices.next_funding = next;

@@ -30,7 +30,12 @@ impl Model {
 
     fn is_due(&self, group: &[Key]) -> bool {
         let (equity, maintenance) = self.equity_and_maintenance(group);
-        equity < maintenance && group.iter().all(|key| self.is_trading(key.1))
+        let mut moving = Vec::from_iter(group.iter().map(|key| key.1));
+        moving.dedup();
+        moving.retain(|id| !self.contract(*id).prices.is_pinned);
+        let waits =
+            moving.len() > 1 && moving.iter().any(|id| self.new_generated_price(*id, 5).is_some());
+        equity < maintenance && !waits && group.iter().all(|key| self.is_trading(key.1))
     }
 
     fn liquidate(&mut self, group: &[Key]) {
