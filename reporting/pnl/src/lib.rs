@@ -11,6 +11,7 @@
 //!
 //! It does no I/O and reads no clock.
 
+mod early_prices;
 mod events;
 mod futures;
 mod growth;

@@ -78,6 +78,11 @@ impl Prices {
         self.route(asset).is_some()
     }
 
+    /// The number of prices on which the asset's value depends.
+    pub(crate) fn conversions(&self, asset: AssetId) -> u32 {
+        self.route(asset).map_or(0, |route| route.length)
+    }
+
     pub(crate) fn is_quote(&self, asset: AssetId) -> bool {
         self.route(asset).is_some_and(|it| it.length == 0)
     }

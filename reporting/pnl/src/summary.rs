@@ -128,7 +128,11 @@ impl Tracker {
         let symbols = self.symbols.iter().filter_map(|(id, it)| self.of_symbol(*id, it));
         let symbols = symbols.chain(positions.filter_map(|(key, it)| self.of_position(*key, it)));
         let open_wins = self.selling.values().filter(|it| it.profit() > Amount::ZERO).count();
-        let (benchmark, growth) = (self.benchmark(), Some(self.growth).filter(|it| it.is_defined));
+        let benchmark = self.benchmark();
+        // The last moment may not have been valued yet.
+        let mut growth = self.growth;
+        growth.mark(value);
+        let growth = Some(growth).filter(|growth| growth.is_defined);
         Ok(Summary {
             account: account.to_owned(),
             quote: self.prices.quote_name.clone(),

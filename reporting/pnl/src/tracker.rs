@@ -14,6 +14,9 @@ use crate::prices::{Pair, Prices};
 use crate::totals::Totals;
 use crate::waiting::Wait;
 
+/// A holding that is worth less than one part in this many of another is only what a sale has left over.
+const HOLDING_PARTS: i128 = 100;
+
 /// One fill of the account.
 #[derive(Debug, Clone, Copy)]
 pub struct Fill {
@@ -69,6 +72,8 @@ pub struct Tracker {
     pub(crate) has_started: bool,
     /// A value has reached the limit of the arithmetic, so nothing more is computed.
     pub(crate) is_too_large: bool,
+    /// The account has changed, and is valued when all prices of this moment have moved.
+    awaits_valuation: bool,
     history: Option<History>,
     /// The wallet of each contract.
     contracts: BTreeMap<InstrumentId, AssetId>,
@@ -94,6 +99,7 @@ impl Tracker {
             now: Stamp(0),
             has_started: false,
             is_too_large: false,
+            awaits_valuation: false,
             history,
             contracts: BTreeMap::new(),
             wallet: None,
@@ -140,7 +146,10 @@ impl Tracker {
 
     /// Sets the time of what follows. An earlier time is ignored.
     pub fn advance(&mut self, time: Stamp) {
-        self.now = self.now.max(time);
+        if time > self.now {
+            self.end_moment();
+            self.now = time;
+        }
     }
 
     /// Ends the start: later deposits and withdrawals are transfers, and not part of the start value.
@@ -270,6 +279,7 @@ impl Tracker {
             return;
         }
         self.revalue();
+        self.end_moment();
         self.from.get_or_insert(self.now);
         if let Some(wallet) = &mut self.wallet {
             wallet.balance += quantity;
@@ -291,7 +301,7 @@ impl Tracker {
     fn pay_in(&mut self, value: i128) {
         *(if self.has_started { &mut self.transfers } else { &mut self.start_value }) += value;
         self.restart_growth();
-        self.mark();
+        self.record_value();
     }
 
     /// Books a fill. The price of its trade must have been set.
@@ -411,7 +421,7 @@ impl Tracker {
         Vec::from_iter(self.selling.keys().copied())
             .into_iter()
             .for_each(|it| self.close_order(it));
-        self.mark();
+        self.record_value();
         self.history.take().map(|it| it.finish(self.now))
     }
 
@@ -426,7 +436,45 @@ impl Tracker {
         self.growth.restart(self.value());
     }
 
+    /// Values the account after a change. The prices of one moment arrive one after another, so an account that depends
+    /// on several waits for all of them.
     fn mark(&mut self) {
+        if self.depends_on_several_prices() {
+            self.awaits_valuation = true;
+        } else {
+            self.record_value();
+        }
+    }
+
+    fn end_moment(&mut self) {
+        if self.awaits_valuation {
+            self.record_value();
+        }
+    }
+
+    fn depends_on_several_prices(&self) -> bool {
+        if let Some(wallet) = &self.wallet {
+            let open = wallet.positions.iter().filter(|(_, tracked)| !tracked.position.is_flat());
+            let mut contracts = open.map(|((instrument, _), _)| instrument);
+            return contracts.next().is_some_and(|first| contracts.any(|other| other != first));
+        }
+        // One asset beside the quote asset is by far the most common case.
+        if self.holdings.len() <= 2 && self.prices.pairs.len() <= 1 {
+            return false;
+        }
+        let mut largest = [0; 2];
+        for (&asset, holding) in &self.holdings {
+            let value = self.prices.value(asset, holding.quantity());
+            // An asset that is converted twice counts twice.
+            for _ in 0..self.prices.conversions(asset).min(2) {
+                largest = [largest[0].max(value), largest[1].max(largest[0].min(value))];
+            }
+        }
+        largest[1] > largest[0] / HOLDING_PARTS
+    }
+
+    fn record_value(&mut self) {
+        self.awaits_valuation = false;
         let value = self.value();
         self.is_too_large |= value >= LIMIT;
         let drawdown = self.growth.mark(value);

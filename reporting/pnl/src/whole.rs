@@ -1,8 +1,8 @@
 //! The whole account: spot and all futures wallets, in one currency.
 
-use protocol::synthetic::{SourceTrade, SourceTraded, TRADES_PER_EVENT};
 use protocol::{Amount, AssetId, Event, Stamp};
 
+use crate::early_prices::EarlyPrices;
 use crate::events::EventTracker;
 use crate::growth::Growth;
 use crate::history::{EquityPoint, History};
@@ -75,6 +75,7 @@ pub struct WholeTracker {
     history: History,
     periods: Periods,
     in_market_ns: u64,
+    early_prices: EarlyPrices,
 }
 
 impl Conversion<'_> {
@@ -113,31 +114,43 @@ impl WholeTracker {
             history: History::new(layout.interval_ns),
             periods: Periods::new(layout.split),
             in_market_ns: 0,
+            early_prices: EarlyPrices::default(),
         }
     }
 
     /// Applies an event of a command with this stamp.
     pub fn apply(&mut self, event: &Event, stamp: Stamp) {
+        if self.early_prices.keep(event, stamp) {
+            return;
+        }
         match event {
-            Event::CommandBegan(_) if stamp > self.now || !self.has_started => {
-                self.parts.iter_mut().for_each(|part| part.events.end_command());
-                self.measure_and_advance(stamp);
-            }
-            // These trades may be later than their command.
-            Event::SourceTraded(traded) if self.spot().covers(traded.instrument) => {
-                for trade in traded.trades.iter().filter(|trade| !trade.price.is_zero()) {
-                    if trade.stamp > self.now {
-                        self.measure_and_advance(trade.stamp);
-                    }
-                    let mut trades = [SourceTrade::NONE; TRADES_PER_EVENT];
-                    trades[0] = *trade;
-                    self.apply_to_parts(&SourceTraded { trades, ..*traded }.into(), stamp);
+            Event::CommandBegan(_) => {
+                self.apply_early_prices(stamp);
+                if stamp > self.now || !self.has_started {
+                    self.end_moment(stamp);
                 }
-                return;
+            }
+            // An order meets the prices that have been sent, even if the clock has not reached them.
+            Event::OrderAccepted(_) | Event::OrderAcceptedWithTerms(_) | Event::OrderFilled(_) => {
+                self.apply_early_prices(Stamp::NEVER);
             }
             _ => {}
         }
         self.apply_to_parts(event, stamp);
+    }
+
+    fn apply_early_prices(&mut self, until: Stamp) {
+        while let Some((time, event)) = self.early_prices.take(until) {
+            if time > self.now {
+                self.end_moment(time);
+            }
+            self.apply_to_parts(&event, time);
+        }
+    }
+
+    fn end_moment(&mut self, next: Stamp) {
+        self.parts.iter_mut().for_each(|part| part.events.end_command());
+        self.measure_and_advance(next);
     }
 
     fn apply_to_parts(&mut self, event: &Event, stamp: Stamp) {
@@ -205,6 +218,7 @@ impl WholeTracker {
 
     /// Returns the figures after the last event. `rejections` are as for [`EventTracker::summary`].
     pub fn finish(mut self, mut rejections: Vec<RejectedOrders>) -> Result<WholeAccount, TooLarge> {
+        self.apply_early_prices(Stamp::NEVER);
         let mut all = Vec::new();
         for (index, part) in self.parts.iter_mut().enumerate() {
             let rejections =
