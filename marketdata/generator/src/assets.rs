@@ -64,6 +64,11 @@ fn without_wallet_suffix(name: &str) -> &str {
 }
 
 impl Asset {
+    /// Per year.
+    pub(crate) fn variance(&self) -> f64 {
+        self.market_volatility * self.market_volatility + self.own_volatility * self.own_volatility
+    }
+
     pub(crate) fn named(name: &str) -> Asset {
         let name = without_wallet_suffix(name);
         // Binance lists cheap coins in bundles, such as 1000PEPE.

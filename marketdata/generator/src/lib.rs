@@ -11,8 +11,10 @@ mod path;
 mod walk;
 
 #[cfg(test)]
+mod strategy_tests;
+#[cfg(test)]
 mod tests;
 
 pub use assets::is_dollar;
-pub use listing::{Listing, volume_per_second};
-pub use path::{GeneratedCandle, PricePath, scaled};
+pub use listing::{Listing, amounts_worth, volume_per_second};
+pub use path::{GeneratedCandle, PricePath, RECORDED_ORIGIN, RECORDED_SERIES, scaled};

@@ -1,6 +1,6 @@
 //! The starting price of a pair, and the filters that Binance gives to pairs of such a price.
 
-use protocol::{InstrumentDefinition, Price, Quantity, SCALE};
+use protocol::{Amount, InstrumentDefinition, Price, Quantity, SCALE};
 
 use crate::assets::{Asset, is_dollar};
 
@@ -59,6 +59,17 @@ pub fn volume_per_second(definition: &InstrumentDefinition) -> Quantity {
     let dollars = price * Asset::named(definition.quote.as_str()).price;
     let least = definition.filters.lot_size.step.0.max(1).saturating_mul(STEPS_PER_SECOND_MIN);
     Quantity(units(VALUE_PER_SECOND / dollars).max(least)).min(Quantity::MAX)
+}
+
+/// Round amounts of the base asset and of the quote asset. Each is worth from these dollars to ten times as much, at
+/// the instrument's reference price.
+pub fn amounts_worth(dollars: u32, definition: &InstrumentDefinition) -> [Amount; 2] {
+    let quote_price = Asset::named(definition.quote.as_str()).price;
+    let base_price = definition.reference_price.0.max(1) as f64 / SCALE as f64 * quote_price;
+    [base_price, quote_price].map(|price| {
+        let exponent = libm::log10(f64::from(dollars) / price * SCALE as f64).ceil();
+        Amount(10_i128.pow(exponent as u32))
+    })
 }
 
 fn units(number: f64) -> u64 {

@@ -7,6 +7,11 @@ use protocol::{Amount, InstrumentDefinition, Price, Quantity, SECOND_NS, Side, S
 use crate::assets::Asset;
 use crate::walk::{Point, Walk};
 
+/// 2025-01-01: second 0 of all prices that are played like a recording, so that each date has its own.
+pub const RECORDED_ORIGIN: Stamp = Stamp(1_735_689_600 * SECOND_NS);
+/// The series of those prices. Markets on the real clock have that of their first day.
+pub const RECORDED_SERIES: u32 = 1;
+
 /// The number of trades in a second of average volume, beside the one that every second has.
 const TRADES_PER_SECOND: f64 = 5.0;
 
@@ -40,9 +45,8 @@ impl PricePath {
     pub fn new(model: PriceModel, definition: &InstrumentDefinition) -> PricePath {
         let base = Asset::named(definition.base.as_str());
         let quote = Asset::named(definition.quote.as_str());
-        let walk = Walk::new(&model, base, quote);
-        let path = PricePath { model, walk, model_level: 0.0 };
-        PricePath { model_level: walk.level(&path.point(model.time)), ..path }
+        let (walk, point) = Walk::new(&model, base, quote, second_of(&model, model.time));
+        PricePath { model, walk, model_level: walk.level(&point) }
     }
 
     pub fn model(&self) -> &PriceModel {
@@ -61,6 +65,9 @@ impl PricePath {
     }
 
     /// The trade at a full second. It has the volume since the second before.
+    ///
+    /// A buyer pays the tick above the exact price, and a seller gets the tick below it. So the book around the trade
+    /// never offers a better price than the exact one.
     pub fn trade(&self, time: Stamp) -> SourcePoint {
         let second = self.second(time);
         let before = self.walk.point(second - 1);
@@ -68,14 +75,22 @@ impl PricePath {
         let [bought, sold] = self.volumes(&before, &point, 1);
         let quantity = u64::try_from((bought + sold).0).unwrap_or(u64::MAX);
         let step = self.model.step.0.max(1);
+        let level = self.walk.level(&point);
+        let has_risen = level > self.walk.level(&before);
+        let is_purchase = has_risen == self.walk.taker_follows_move(second);
         SourcePoint {
             stamp: time,
-            price: self.on_tick(self.walk.level(&point)),
+            price: self.rounded(level, if is_purchase { f64::ceil } else { f64::floor }),
             quantity: Quantity(quantity.min(Quantity::MAX.0 / step * step)),
-            taker: if bought > sold { Side::Buy } else { Side::Sell },
+            taker: if is_purchase { Side::Buy } else { Side::Sell },
             is_trade: true,
             is_continuous: false,
         }
+    }
+
+    /// The highest tick that is not above the exact price.
+    pub fn bid(&self, time: Stamp) -> Price {
+        self.rounded(self.walk.level(&self.point(time)), f64::floor)
     }
 
     /// The candle that opens with the price at `from`, and closes with the price at `until`.
@@ -109,7 +124,7 @@ impl PricePath {
     }
 
     fn second(&self, time: Stamp) -> i64 {
-        (time.0 / SECOND_NS).cast_signed() - (self.model.origin.0 / SECOND_NS).cast_signed()
+        second_of(&self.model, time)
     }
 
     fn point(&self, time: Stamp) -> Point {
@@ -121,10 +136,18 @@ impl PricePath {
     }
 
     fn on_tick(&self, level: f64) -> Price {
+        self.rounded(level, f64::round)
+    }
+
+    fn rounded(&self, level: f64, round: fn(f64) -> f64) -> Price {
         let tick = self.model.tick.0.clamp(1, Price::MAX.0);
-        let ticks = (self.exact(level) / tick as f64).round() as u64;
+        let ticks = round(self.exact(level) / tick as f64) as u64;
         Price(ticks.clamp(1, Price::MAX.0 / tick) * tick)
     }
+}
+
+fn second_of(model: &PriceModel, time: Stamp) -> i64 {
+    (time.0 / SECOND_NS).cast_signed() - (model.origin.0 / SECOND_NS).cast_signed()
 }
 
 /// Returns `price × numerator / denominator`, as a valid price above 0.

@@ -4,18 +4,21 @@ use protocol::instrument::{AssetName, Symbol};
 use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Price, Quantity, SCALE, SECOND_NS, Stamp};
 
-use crate::{Listing, PricePath};
+use crate::{Listing, PricePath, RECORDED_ORIGIN as ORIGIN, RECORDED_SERIES};
 
-const ORIGIN: Stamp = Stamp(1_735_689_600 * SECOND_NS);
 const HOUR: i64 = 3_600;
-const DAY: i64 = 24 * HOUR;
+pub(crate) const DAY: i64 = 24 * HOUR;
 
-fn at(second: i64) -> Stamp {
+pub(crate) fn at(second: i64) -> Stamp {
     Stamp(ORIGIN.0.saturating_add_signed(second * SECOND_NS.cast_signed()))
 }
 
 /// A path with the finest tick.
-fn path_with(base: &str, quote: &str, change: impl FnOnce(&mut PriceModel)) -> PricePath {
+pub(crate) fn path_with(
+    base: &str,
+    quote: &str,
+    change: impl FnOnce(&mut PriceModel),
+) -> PricePath {
     let Listing { price, step, .. } = Listing::of(base, quote, false);
     let mut model = PriceModel {
         origin: ORIGIN,
@@ -28,6 +31,7 @@ fn path_with(base: &str, quote: &str, change: impl FnOnce(&mut PriceModel)) -> P
         ..PriceModel::default()
     };
     change(&mut model);
+    let model = model.in_series(RECORDED_SERIES);
     let [base, quote] = [base, quote].map(|name| AssetName::new(name).unwrap());
     PricePath::new(model, &InstrumentDefinition::open(Symbol::EMPTY, base, quote))
 }
@@ -76,7 +80,7 @@ fn a_candle_has_exactly_the_extremes_and_the_volume_of_its_seconds() {
         for path in [path, trending] {
             let candle = path.candle(at(from), at(until));
             let trades = Vec::from_iter((from..=until).map(|second| path.trade(at(second))));
-            let prices = trades.iter().map(|trade| trade.price);
+            let prices = (from..=until).map(|second| path.price(at(second)));
             assert_eq!(Some(candle.low), prices.clone().min(), "seed {seed}");
             assert_eq!(Some(candle.high), prices.max(), "seed {seed}");
             let volume: u64 = trades[1..].iter().map(|trade| trade.quantity.0).sum();
@@ -135,6 +139,17 @@ fn a_model_for_another_time_continues_the_same_path() {
     for second in [DAY, DAY + 1, 90 * DAY] {
         assert!(original.price(at(second)).0.abs_diff(continued.price(at(second)).0) <= 2);
     }
+}
+
+#[test]
+fn a_model_of_an_earlier_release_keeps_its_prices() {
+    let model = path("BTC", "USDT", 7).model().in_series(0);
+    let [base, quote] = ["BTC", "USDT"].map(|name| AssetName::new(name).unwrap());
+    let definition = InstrumentDefinition::open(Symbol::EMPTY, base, quote);
+    let path = PricePath::new(PriceModel { tick: Price(SCALE / 100), ..model }, &definition);
+    // The closes of two daily candles of `backtest generated` in release 0.5.
+    let closes = [-998 * DAY, -DAY].map(|second| path.price(at(second)).to_string());
+    assert_eq!(closes, ["77835.46000000", "60735.09000000"]);
 }
 
 #[test]

@@ -13,13 +13,14 @@ use crate::assets::Asset;
 const DAY_SECONDS: i64 = 86_400;
 const YEAR_SECONDS: f64 = 365.0 * DAY_SECONDS as f64;
 
-/// The length of the longest part that is halved: 388 days. The levels at its ends are independent, so without a
-/// trend a price never drifts away for good.
+/// The length of the longest part that is halved: 388 days.
 const BLOCK_SECONDS: i64 = 1 << 25;
 /// The position of second 0 in its block. It is the middle of no long part.
 const ORIGIN_SECOND: i64 = BLOCK_SECONDS / 3;
-/// The trend begins this long before second 0, so that indicators show it and old prices stay plausible.
+/// The trend begins this long before the model's time, so that indicators show it and old prices stay plausible.
 const TREND_SECONDS_BEFORE: i64 = 30 * DAY_SECONDS;
+/// Likewise, the decay before the model's time adds up to at most this. Only a raised volatility reaches it.
+const PAST_DECAY_MAX: f64 = 4.0;
 
 /// One half of a part gets up to this much more than its even share of the clock.
 const UNEVENNESS: f64 = 0.62;
@@ -27,16 +28,13 @@ const UNEVENNESS: f64 = 0.62;
 const LONG_UNEVENNESS: f64 = 0.4;
 const LONG_SECONDS: i64 = 1 << 21;
 
-/// The seconds of volume that takers buy in excess, for a rise of one standard deviation of a second.
-const BUYING_PER_RISE: f64 = 1.0;
-
 /// A part is not searched if the chance that it has a new extreme is below e to the minus this.
 const UNLIKELY: f64 = 18.0;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Point {
     second: i64,
-    /// Without the trend.
+    /// Without the trend and the decay.
     level: f64,
     /// The clock's time. On average it advances by 1 in a second.
     pub(crate) clock: f64,
@@ -54,11 +52,20 @@ struct Factor {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Walk {
     clock_key: u64,
+    buying_key: u64,
     /// The whole market, the base asset and the quote asset.
     factors: [Factor; 3],
     /// Of all factors together.
     variance: f64,
     trend_per_second: f64,
+    trend_from: i64,
+    /// A price rises on average if its logarithm has no drift. So the logarithm falls by half the variance of the
+    /// base asset, and rises by that of the quote asset, in each second of the clock from `decay_from` on.
+    decay_per_second: f64,
+    decay_from: f64,
+    /// A model of series 0 keeps the prices that earlier releases gave it: it has no decay, its trend begins before
+    /// second 0, and the levels at the ends of its blocks are independent.
+    is_of_old_series: bool,
 }
 
 /// The search for the highest level from one second to another, both included.
@@ -71,12 +78,14 @@ struct Search {
 }
 
 impl Walk {
-    pub(crate) fn new(model: &PriceModel, base: Asset, quote: Asset) -> Walk {
+    /// `second` is that of the model's time. Returns the walk with its point there.
+    pub(crate) fn new(model: &PriceModel, base: Asset, quote: Asset, second: i64) -> (Walk, Point) {
         let scale = model.volatility as f64 / SCALE as f64 / YEAR_SECONDS.sqrt();
-        let factor = |lane, volatility: f64| Factor {
-            key: Random::lane(model.seed, lane).number(),
-            deviation: volatility * scale,
-        };
+        // Series 1 has the random numbers of series 0, so a seed keeps the moves that its users know.
+        let seed = model.in_series(model.series().saturating_sub(1)).seed;
+        let key = |lane| Random::lane(seed, lane).number();
+        let factor =
+            |lane, volatility: f64| Factor { key: key(lane), deviation: volatility * scale };
         let factors = [
             factor(1, base.market_volatility - quote.market_volatility),
             factor(base.key, base.own_volatility),
@@ -84,12 +93,25 @@ impl Walk {
         ];
         let trend_per_day = libm::log1p(model.trend as f64 / SCALE as f64);
         let direction = f64::from(base.is_coin) - f64::from(quote.is_coin);
-        Walk {
-            clock_key: Random::lane(model.seed, 0).number(),
+        let is_of_old_series = model.series() == 0;
+        let mut walk = Walk {
+            clock_key: key(0),
+            buying_key: key(2) ^ base.key ^ quote.key.rotate_left(1),
             factors,
             variance: factors.iter().map(|factor| factor.deviation * factor.deviation).sum(),
             trend_per_second: direction * trend_per_day / DAY_SECONDS as f64,
+            trend_from: -TREND_SECONDS_BEFORE,
+            decay_per_second: 0.0,
+            decay_from: 0.0,
+            is_of_old_series,
+        };
+        let point = walk.point(second);
+        if !is_of_old_series {
+            walk.trend_from += second;
+            walk.decay_per_second = (base.variance() - quote.variance()) / 2.0 * scale * scale;
+            walk.decay_from = point.clock - PAST_DECAY_MAX / walk.decay_per_second.abs();
         }
+        (walk, point)
     }
 
     pub(crate) fn point(&self, second: i64) -> Point {
@@ -109,7 +131,12 @@ impl Walk {
 
     /// The logarithm of the price, up to a constant.
     pub(crate) fn level(&self, point: &Point) -> f64 {
-        point.level + self.trend(point.second)
+        point.level + self.trend(point) + self.decay(point)
+    }
+
+    /// Whether the taker of this second goes with the move of the price, as three of four do.
+    pub(crate) fn taker_follows_move(&self, second: i64) -> bool {
+        uniform(!self.buying_key, second) > -0.5
     }
 
     /// Returns the lowest and the highest level from one point to a later one.
@@ -153,20 +180,34 @@ impl Walk {
     /// A Brownian bridge whose ends are `a` and `b` below a level reaches it with the chance exp(-2ab / variance).
     fn may_exceed(&self, left: &Point, right: &Point, search: &Search) -> bool {
         let sign = search.sign;
-        let trend = f64::max(sign * self.trend(left.second), sign * self.trend(right.second));
-        let left_gap = search.best - trend - sign * left.level;
-        let right_gap = search.best - trend - sign * right.level;
+        let highest = |part: fn(&Walk, &Point) -> f64| {
+            f64::max(sign * part(self, left), sign * part(self, right))
+        };
+        let drift = highest(Walk::trend) + highest(Walk::decay);
+        let left_gap = search.best - drift - sign * left.level;
+        let right_gap = search.best - drift - sign * right.level;
         let variance = self.variance * (right.clock - left.clock);
         left_gap < 0.0 || right_gap < 0.0 || 2.0 * left_gap * right_gap < UNLIKELY * variance
     }
 
-    fn trend(&self, second: i64) -> f64 {
-        self.trend_per_second * second.max(-TREND_SECONDS_BEFORE) as f64
+    fn trend(&self, point: &Point) -> f64 {
+        self.trend_per_second * point.second.max(self.trend_from) as f64
+    }
+
+    fn decay(&self, point: &Point) -> f64 {
+        -self.decay_per_second * point.clock.max(self.decay_from)
     }
 
     fn block_start(&self, block: i64) -> Point {
-        let second = block * BLOCK_SECONDS - ORIGIN_SECOND;
-        let level = self.noise(second) * (BLOCK_SECONDS as f64 / 2.0).sqrt();
+        let start = |block: i64| block * BLOCK_SECONDS - ORIGIN_SECOND;
+        let second = start(block);
+        let level = if self.is_of_old_series {
+            self.noise(second) * (BLOCK_SECONDS as f64 / 2.0).sqrt()
+        } else {
+            let between = block.min(0)..block.max(0);
+            let moves: f64 = between.map(|block| self.noise(start(block))).sum();
+            block.signum() as f64 * moves * (BLOCK_SECONDS as f64).sqrt()
+        };
         Point { second, level, clock: second as f64, bought: second as f64 / 2.0 }
     }
 
@@ -185,15 +226,14 @@ impl Walk {
         let between = |from: f64, to: f64| from + share * (to - from);
         let clock = between(left.clock, right.clock);
         let bridge = (share * (1.0 - share) * (right.clock - left.clock)).sqrt();
-        let noise = self.noise(second);
-        let rise = if self.variance > 0.0 { noise / self.variance.sqrt() } else { 0.0 };
-        // Takers cannot buy less than nothing in either half, nor more than its volume.
+        // Takers cannot buy less than nothing in either half, nor more than its volume. These limits connect the two
+        // halves, so buying that went with the price would tell the price of the second half.
         let bought_min = left.bought.max(right.bought - (right.clock - clock));
         let bought_max = right.bought.min(left.bought + (clock - left.clock));
-        let bought = between(left.bought, right.bought) + BUYING_PER_RISE * bridge * rise;
+        let bought = between(left.bought, right.bought) + bridge * normal(self.buying_key, second);
         Point {
             second,
-            level: between(left.level, right.level) + bridge * noise,
+            level: between(left.level, right.level) + bridge * self.noise(second),
             clock,
             bought: bought.max(bought_min).min(bought_max),
         }
