@@ -5,6 +5,7 @@ use crate::bar::{Bar, Candle};
 use crate::earlier::Earlier;
 use crate::interval::{Calendar, Interval};
 use crate::past::PastCandles;
+use crate::pauses::Pauses;
 use crate::periods::Selection;
 use crate::recent::Recent;
 use crate::stops::Stops;
@@ -108,6 +109,7 @@ pub struct Candles {
     latest: Stamp,
     rings: [Ring; Interval::ALL.len()],
     pub(crate) stops: Stops,
+    pub(crate) pauses: Pauses,
     /// The candles from before the first trade.
     pub(crate) earlier: Option<Earlier>,
 }
@@ -115,8 +117,14 @@ pub struct Candles {
 impl Candles {
     pub(crate) fn new(bars_max: usize) -> Candles {
         let rings = Interval::ALL.map(|interval| Ring::new(interval, bars_max));
-        let stops = Stops::default();
-        Candles { current_second: None, latest: Stamp(0), rings, stops, earlier: None }
+        Candles {
+            current_second: None,
+            latest: Stamp(0),
+            rings,
+            stops: Stops::default(),
+            pauses: Pauses::default(),
+            earlier: None,
+        }
     }
 
     /// Candles, oldest first; the last one may be unfinished. A period has none if it lies before everything that
@@ -134,10 +142,10 @@ impl Candles {
         now: Stamp,
         offset_minutes: i32,
     ) -> Vec<Candle> {
-        self.selected(self.select(interval, (start, end), limit, now, offset_minutes))
+        self.selected(self.select(interval, (start, end), limit, now, offset_minutes), &self.pauses)
     }
 
-    pub(crate) fn selected(&self, mut selection: Selection) -> Vec<Candle> {
+    pub(crate) fn selected(&self, mut selection: Selection, pauses: &Pauses) -> Vec<Candle> {
         let (calendar, source) = (selection.calendar, selection.calendar.source());
         let first_traded = self.first_index(source, &calendar);
         let first_earlier = self.earlier.as_ref().and_then(|it| it.first_period(&calendar));
@@ -154,7 +162,7 @@ impl Candles {
         let Some((open, _)) = periods.span() else { return Vec::new() };
         let open = open.max(known_from);
         let (close, bars) = (self.close_before(source, open), self.bars_from(source, open));
-        periods.candles(self.earlier.as_ref(), close, bars)
+        periods.candles(self.earlier.as_ref(), pauses, close, bars)
     }
 
     /// Converts the arguments of [`Candles::candles`] to the numbers of periods.
@@ -210,7 +218,19 @@ impl Candles {
             seconds.iter().for_each(|second| ring.add(second));
         }
         self.current_second.take_if(|second| second.open_stamp < from);
+        self.pauses = Pauses::default();
         self.earlier = Some(Earlier::Past(past));
+    }
+
+    /// Drops all candles, and the stops before `end`.
+    pub(crate) fn clear(&mut self, end: Stamp) {
+        for ring in &mut self.rings {
+            *ring = Ring::new(ring.interval, ring.bars.rows_max());
+        }
+        self.current_second = None;
+        self.stops.replace_before(end, Stops::default());
+        self.pauses = Pauses::default();
+        self.earlier = None;
     }
 
     /// Stamp of the newest trade; 0 before the first.

@@ -27,6 +27,7 @@ mod obi;
 mod older;
 pub mod orders;
 mod past;
+mod pauses;
 mod periods;
 mod price_levels;
 mod recent;

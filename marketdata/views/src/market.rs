@@ -9,6 +9,7 @@ use crate::depth::Depth;
 use crate::earlier::Earlier;
 use crate::interval::Interval;
 use crate::past::Past;
+use crate::pauses::{Pause, Pauses};
 use crate::reference::{Bucket, Reference};
 use crate::synthetic::SyntheticCandles;
 use crate::ticker::{self, AveragePrice, Ticker};
@@ -20,7 +21,7 @@ use protocol::instrument::AssetName;
 use protocol::price_model::{PriceModel, PriceModelSet};
 use protocol::{
     AccountId, AssetId, Event, InstrumentDefinition, InstrumentId, InstrumentStatus, Price,
-    Quantity, Side, Stamp,
+    Quantity, SECOND_NS, Side, Stamp,
 };
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
@@ -188,6 +189,7 @@ impl Market {
             }
             Event::PriceModelSet(set) => {
                 if let Some(instrument) = self.instrument_mut(set.instrument) {
+                    instrument.end_prices_before(set, stamp);
                     instrument.set_price_model(set);
                 }
             }
@@ -464,7 +466,32 @@ impl Instrument {
         self.set_contract_past(ContractPast { prices: None, fundings: None });
     }
 
-    fn set_price_model(&mut self, set: &PriceModelSet) {
+    /// Call it before a model is set or removed.
+    fn end_prices_before(&mut self, set: &PriceModelSet, now: Stamp) {
+        self.note_pause(now);
+        // The new history replaces the candles of a market that was mirrored.
+        if self.price_model.is_none() && !set.history.is_none() {
+            self.candles.clear(set.history.time);
+            let marks = self.contract.iter_mut().flat_map(|contract| &mut contract.prices.0);
+            marks.for_each(|candles| candles.clear(set.history.time));
+        }
+    }
+
+    /// Gives generated candles to the time since the last trade, if the market has not been played for a while.
+    #[inline]
+    fn note_pause(&mut self, now: Stamp) {
+        let Some(set) = &self.price_model else { return };
+        let known_until =
+            self.candles.latest().max(set.model.time).max(self.candles.stops.last_end());
+        let from = Stamp((known_until.0 / SECOND_NS + 1).saturating_mul(SECOND_NS));
+        if let Some((from, until)) = self.candles.pauses.uncovered(from, now)
+            && let Some(path) = self.price_path()
+        {
+            self.candles.pauses.push(Pause { from, until, path });
+        }
+    }
+
+    pub(crate) fn set_price_model(&mut self, set: &PriceModelSet) {
         if set.model.is_none() {
             self.price_model = None;
             return self.remove_synthetic_history();
@@ -559,7 +586,8 @@ impl Instrument {
         let is_recorded = self.candles.past().is_some_and(|it| !it.is_of_venue());
         let prices = &contract.prices.0[series as usize];
         let periods_of = if is_recorded { &self.candles } else { prices };
-        let mut candles = prices.selected(periods_of.select(interval, span, limit, now, 0));
+        let pauses = if series == PriceSeries::Ratio { Pauses::NONE } else { &self.candles.pauses };
+        let mut candles = prices.selected(periods_of.select(interval, span, limit, now, 0), pauses);
         for it in &mut candles {
             (it.volume, it.quote, it.taker_buy_volume, it.taker_buy_quote) = Default::default();
         }
@@ -609,6 +637,7 @@ impl Instrument {
 
     fn trade(&mut self, trade: &Trade, stamp: Stamp) {
         let stamp = stamp.max(self.candles.latest());
+        self.note_pause(stamp);
         self.reference.traded(trade.aggregate, trade.price, stamp);
         self.trades.apply(trade, stamp);
         if let Some(row) = self.trades.last() {

@@ -9,6 +9,7 @@ use crate::bar::{Bar, Candle};
 use crate::candles::Candles;
 use crate::earlier::Earlier;
 use crate::interval::Interval;
+use crate::pauses::Pauses;
 use crate::periods::{Periods, Selection};
 
 /// A page of requested candles whose older bars are still missing.
@@ -16,6 +17,7 @@ use crate::periods::{Periods, Selection};
 pub struct CandlePage {
     selection: Selection,
     earlier: Option<Earlier>,
+    pauses: Pauses,
     /// Bars before this time are missing.
     kept_from: Stamp,
     kept: Vec<Bar>,
@@ -49,8 +51,14 @@ impl Candles {
         let latest = selection.periods(calendar.index(kept_from)).span();
         let end = latest.map_or(kept_from, |(_, end)| end);
         let kept = self.bars_from(source, kept_from).take_while(|bar| bar.open_stamp < end);
-        let (earlier, replaced) = (self.earlier.clone(), replaced.unwrap_or_default());
-        Some(CandlePage { selection, earlier, kept_from, kept: kept.collect(), replaced })
+        Some(CandlePage {
+            selection,
+            earlier: self.earlier.clone(),
+            pauses: self.pauses.clone(),
+            kept_from,
+            kept: kept.collect(),
+            replaced: replaced.unwrap_or_default(),
+        })
     }
 }
 
@@ -77,7 +85,7 @@ impl CandlePage {
         let first = first.or_else(|| self.kept.first().map(|bar| bar.open_stamp));
         let Some(periods) = self.periods(first) else { return Vec::new() };
         let older = older.into_iter().filter(|bar| !self.replaced.contains(&bar.open_stamp));
-        periods.candles(self.earlier.as_ref(), close, older.chain(self.kept))
+        periods.candles(self.earlier.as_ref(), &self.pauses, close, older.chain(self.kept))
     }
 
     fn periods(&self, first_trade: Option<Stamp>) -> Option<Periods> {

@@ -7,6 +7,7 @@ use protocol::{Price, Stamp};
 use crate::bar::{Bar, Candle};
 use crate::earlier::Earlier;
 use crate::interval::Calendar;
+use crate::pauses::Pauses;
 
 /// A request for candles, in the numbers of periods.
 #[derive(Debug, Clone)]
@@ -64,6 +65,7 @@ impl Periods {
     pub(crate) fn candles(
         self,
         earlier: Option<&Earlier>,
+        pauses: &Pauses,
         mut close: Option<Price>,
         bars: impl Iterator<Item = Bar>,
     ) -> Vec<Candle> {
@@ -76,7 +78,7 @@ impl Periods {
                 close = Some(skipped.close);
             }
             let traded = core::iter::from_fn(|| bars.next_if(|bar| bar.open_stamp < next_open));
-            let traded = Bar::merged(traded);
+            let traded = pauses.complete(Bar::merged(traded), open, next_open);
             close = traded.map(|bar| bar.close).or(close);
             let is_earlier = first_earlier.is_some_and(|first| first <= index)
                 && earlier.is_some_and(|it| open <= it.ends());

@@ -12,16 +12,18 @@ use crate::interval::Interval;
 use crate::market::{Instrument, Market};
 use crate::past::PastCandles;
 use crate::past::saved::{PastBarState, PastSeriesState, PastState};
+use crate::pauses::Pause;
 use crate::reference::Bucket;
 use crate::stops::Stop;
 use crate::trades::{AggregateTrade, TradeRow};
+use generator::PricePath;
 use history_files::{FrozenLists, SavedFiles, SavedLists};
 use protocol::event::{
     AssetDefined, BookChanged, DelistingScheduled, InstrumentDefined, InstrumentDelisted,
     SyntheticHistorySet, TradingRulesSet,
 };
 use protocol::futures::{ContractDefined, ContractPricesSet, FundingSettled, PositionSide};
-use protocol::price_model::PriceModelSet;
+use protocol::price_model::{PriceModel, PriceModelSet};
 use protocol::saved::{LoadError, Writer, load};
 use protocol::synthetic::SyntheticBookSet;
 use protocol::{
@@ -124,6 +126,16 @@ record! { 0x038b, length 25,
         pub account: AccountId,
         pub position_side: PositionSide,
         pub quantity: Amount,
+    }
+}
+
+record! { 0x03b8, length 93,
+    /// A time whose candles are generated.
+    pub struct PauseState {
+        pub instrument: InstrumentId,
+        pub from: Stamp,
+        pub until: Stamp,
+        pub model: PriceModel,
     }
 }
 
@@ -267,6 +279,9 @@ fn reference(writer: &mut Writer, instrument: &Instrument) {
 fn listing(writer: &mut Writer, it: &Instrument) {
     let instrument = it.id;
     it.candles.stops.iter().for_each(|stop| writer.write(&StopState { instrument, stop: *stop }));
+    for &Pause { from, until, ref path } in it.candles.pauses.iter() {
+        writer.write(&PauseState { instrument, from, until, model: *path.model() });
+    }
     match &it.candles.earlier {
         Some(Earlier::Synthetic(synthetic)) => {
             synthetic.event.iter().for_each(|set| writer.write(set))
@@ -333,9 +348,20 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
                 .instrument_mut(state.instrument)
                 .is_some_and(|it| it.candles.stops.push(state.stop))
         }
+        PauseState::KIND => {
+            let PauseState { instrument, from, until, model } = view.decode()?;
+            market.instrument_mut(instrument).is_some_and(|instrument| {
+                let path = PricePath::new(model, &instrument.definition);
+                instrument.candles.pauses.push(Pause { from, until, path })
+            })
+        }
+        PriceModelSet::KIND => {
+            let set: PriceModelSet = view.decode()?;
+            let instrument = market.instrument_mut(set.instrument);
+            instrument.map(|instrument| instrument.set_price_model(&set)).is_some()
+        }
         SyntheticBookSet::KIND
         | SyntheticHistorySet::KIND
-        | PriceModelSet::KIND
         | ContractDefined::KIND
         | FundingSettled::KIND
         | DelistingScheduled::KIND

@@ -64,6 +64,11 @@ impl Stops {
         self.0.back().filter(|last| last.until == Stamp::NEVER).map(|last| last.from)
     }
 
+    /// Since when the instrument has not been stopped: `NEVER` while it is.
+    pub(crate) fn last_end(&self) -> Stamp {
+        self.0.back().map_or(Stamp(0), |last| last.until)
+    }
+
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Stop> {
         self.0.iter()
     }

@@ -63,25 +63,26 @@ impl SyntheticCandles {
     pub(crate) fn bar(&self, open: Stamp, end: Stamp) -> Option<Bar> {
         let from = open.max(self.begins());
         let until = end.min(self.ends());
-        if from >= until {
-            return None;
-        }
-        let candle = self.path.candle(from, until);
-        let volume = candle.bought + candle.sold;
-        Some(Bar {
-            open_stamp: open,
-            open: candle.open,
-            high: candle.high,
-            low: candle.low,
-            close: candle.close,
-            volume,
-            quote: value(&candle, volume),
-            taker_buy_volume: candle.bought,
-            taker_buy_quote: value(&candle, candle.bought),
-            trades: candle.trades,
-            first_trade: TradeId::NONE,
-            last_trade: TradeId::NONE,
-        })
+        (from < until).then(|| Bar { open_stamp: open, ..generated_bar(&self.path, from, until) })
+    }
+}
+
+pub(crate) fn generated_bar(path: &PricePath, from: Stamp, until: Stamp) -> Bar {
+    let candle = path.candle(from, until);
+    let volume = candle.bought + candle.sold;
+    Bar {
+        open_stamp: from,
+        open: candle.open,
+        high: candle.high,
+        low: candle.low,
+        close: candle.close,
+        volume,
+        quote: value(&candle, volume),
+        taker_buy_volume: candle.bought,
+        taker_buy_quote: value(&candle, candle.bought),
+        trades: candle.trades,
+        first_trade: TradeId::NONE,
+        last_trade: TradeId::NONE,
     }
 }
 

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 mod feed;
 mod past;
+mod pauses;
 mod stops;
 mod synthetic;
 

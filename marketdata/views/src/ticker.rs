@@ -90,7 +90,9 @@ fn ticker(
     close_stamp: Stamp,
 ) -> Ticker {
     let earlier = candles.earlier.as_ref();
-    let previous_close = candles.close_before(Interval::Minutes1, open_stamp);
+    let previous_close = candles.pauses.price_at(open_stamp);
+    let previous_close =
+        previous_close.or_else(|| candles.close_before(Interval::Minutes1, open_stamp));
     let previous_close = previous_close.or_else(|| earlier?.price_before(open_stamp));
     let previous_close = previous_close.unwrap_or(Price::ZERO);
     let quiet = Ticker {
@@ -134,8 +136,8 @@ fn since(candles: &Candles, open: Stamp) -> Option<Bar> {
     let minutes = candles.bars_from(Interval::Minutes1, open);
     let minutes = minutes.take_while(|bar| bar.open_stamp < hour);
     let earlier = candles.earlier.as_ref().and_then(|it| it.bar(open, Stamp::NEVER));
-    let traded = minutes.chain(candles.bars_from(Interval::Hours1, hour));
-    Bar::merged(earlier.into_iter().chain(traded))
+    let traded = Bar::merged(minutes.chain(candles.bars_from(Interval::Hours1, hour)));
+    Bar::merged(earlier.into_iter().chain(candles.pauses.complete(traded, open, Stamp::NEVER)))
 }
 
 /// Returns the average price as defined in docs/internals/rules.md §9. The trades of `earlier` count too.
