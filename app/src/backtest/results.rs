@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result};
 use bus::EventReader;
-use pnl::{Layout, WholeAccount, WholeTracker};
+use feed::update::{Detail, Listing};
+use pnl::text::rounded;
+use pnl::{Layout, Summary, WholeAccount, WholeTracker};
 use protocol::futures::LiquidationBegan;
 use protocol::mirror::ClockAction;
 use protocol::{AccountId, Event, InstrumentDefinition, MILLISECOND_NS, Stamp};
@@ -136,8 +138,25 @@ impl Results {
                 "The skipped mark prices liquidated no position. Funding was paid.".to_owned(),
             );
         }
+        warnings.extend(slippage_warning(summary, exchange));
+        warnings.extend_from_slice(&exchange.tick_warnings);
         warnings.extend_from_slice(exchange.recording.caveats());
         warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
         Ok(Finished { whole, liquidations: self.liquidations, has_gaps: self.has_gaps })
     }
+}
+
+/// The spread and the depth of a synthetic book are assumptions, so a result that they decide is one too.
+fn slippage_warning(summary: &Summary, exchange: &Handles) -> Option<String> {
+    let is_synthetic =
+        |listing: &Listing| matches!(listing.detail, Detail::Trades | Detail::Synthetic);
+    let Summary { slippage, fees, quote, .. } = summary;
+    let decides = 2 * slippage.0 > summary.trading_profit().0.abs().max(fees.0);
+    (decides && exchange.listings.iter().any(is_synthetic)).then(|| {
+        format!(
+            "Slippage in a synthetic book cost {} {quote}, so it decides this result. Try smaller orders, other values \
+             of --spread, --slippage and --depth, or a recorded book.",
+            rounded(*slippage, 2)
+        )
+    })
 }

@@ -166,8 +166,13 @@ fn add_funds(
     known.extend(
         config.venue.instruments.iter().flat_map(|it| [it.definition.base, it.definition.quote]),
     );
-    let mut funds =
-        Vec::from_iter(options.account.funds.iter().map(|it| (recorded.asset_named(it.0), it.1)));
+    let given = &options.account.funds;
+    // Beside the wallet's own name, `USDT` is meant for spot.
+    let asset_of = |name: AssetName| {
+        let wallet = recorded.asset_named(name);
+        if given.iter().any(|(other, _)| *other == wallet) { name } else { wallet }
+    };
+    let mut funds = Vec::from_iter(given.iter().map(|&(name, amount)| (asset_of(name), amount)));
     if funds.is_empty() && config.venue.deposits.iter().all(|it| it.account.as_str() != ACCOUNT) {
         funds.push((usual_quote(recorded)?, FUNDS_DEFAULT));
     }

@@ -10,7 +10,8 @@ use pnl::text::exact;
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{Filters, LotSize, Symbol, filter};
 use protocol::{
-    Amount, FeeScope, InstrumentDefinition, MINUTE_NS, Price, Quantity, SCALE, SECOND_NS, Stamp,
+    Amount, FeeScope, InstrumentDefinition, MILLISECOND_NS, MINUTE_NS, Price, Quantity, SCALE,
+    SECOND_NS, Stamp,
 };
 use recordings::uncovered;
 use serde_json::Value;
@@ -19,6 +20,8 @@ use serde_json::Value;
 pub(crate) const USDM: &str = "usdm";
 /// A shorter time without mark prices is not reported. One missing candle of a minute is.
 const MARK_GAP_MIN_NS: u64 = MINUTE_NS - SECOND_NS;
+/// The funding rates may end this long before the prices do.
+const FUNDING_MISSING_MAX_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// A mirrored contract, and where its mark price and funding come from.
 #[derive(Debug, Clone)]
@@ -198,13 +201,7 @@ impl MirroredContract {
         span: (Stamp, Stamp),
     ) -> Result<MirroredContract> {
         let ContractCoverage { marks, mark_candle_ns, funding } = &listing.contract;
-        if let Some((from, to)) = uncovered(funding, span).next().filter(|_| !funding.is_empty()) {
-            let when = if from == to { format!("at {}", utc(from)) } else { between(from, to) };
-            bail!(
-                "{symbol}: the funding rates {when} are missing: add their file (`outcry market fetch \
-                 --kind fundingRate` downloads it), or play only a time that has them"
-            );
-        }
+        let late_funding_warning = check_funding(symbol, funding, span)?;
         ensure!(
             marks.is_empty() || *mark_candle_ns > 0 || listing.candle_ns == 0,
             "{symbol}: single mark prices would not fit the prices that are generated inside its candles: \
@@ -250,12 +247,43 @@ impl MirroredContract {
             terms: *terms,
             mark: if marks.is_empty() { traded } else { "recorded" }.to_owned(),
             funding: if funding.is_empty() { configured } else { "recorded".to_owned() },
-            warnings: [mark_warning, length_warning, funding_warning]
+            warnings: [mark_warning, length_warning, funding_warning, late_funding_warning]
                 .into_iter()
                 .flatten()
                 .collect(),
         })
     }
+}
+
+/// A download ends its candles and its funding rates at different times, so the last payments may be missing. Returns
+/// a warning about those, and fails if others are.
+fn check_funding(
+    symbol: Symbol,
+    covered: &[(Stamp, Stamp)],
+    span: (Stamp, Stamp),
+) -> Result<Option<String>> {
+    let Some((from, to)) = uncovered(covered, span).next().filter(|_| !covered.is_empty()) else {
+        return Ok(None);
+    };
+    let last_covered = covered.last().map_or(Stamp(0), |(_, last)| *last);
+    if from > last_covered && to.0 - last_covered.0 <= FUNDING_MISSING_MAX_NS {
+        return Ok(Some(format!(
+            "{symbol} has no funding rates from {} on, so its last rate is paid then.",
+            utc(from)
+        )));
+    }
+    let when = if from == to { format!("at {}", utc(from)) } else { between(from, to) };
+    let shorter = if from > span.0 {
+        format!(", or end earlier with --to {}", utc(from))
+    } else if to < span.1 {
+        format!(", or begin later with --from {}", utc(Stamp(to.0 + MILLISECOND_NS)))
+    } else {
+        String::new()
+    };
+    bail!(
+        "{symbol}: the funding rates {when} are missing: add their file (`outcry market fetch \
+         --kind fundingRate` downloads it){shorter}"
+    )
 }
 
 fn between(from: Stamp, to: Stamp) -> String {

@@ -1,10 +1,13 @@
 //! `--market generated`: generated prices that are played like a recording.
 
+use std::collections::BTreeMap;
+
 use anyhow::{Result, ensure};
 use config::{Config, Instrument, Source};
 use feed::update::{ContractCoverage, Detail, Listing};
-use generator::PricePath;
+use generator::{PricePath, RECORDED_ORIGIN, RECORDED_SERIES};
 use protocol::price_model::PriceModel;
+use protocol::synthetic::BookShape;
 use protocol::{MINUTE_NS, SECOND_NS, Stamp};
 use recordings::Recording;
 
@@ -13,8 +16,6 @@ use super::contracts::USDM;
 use crate::generated::plan::first_model;
 use crate::generated::symbols::{DemoMarket, Pair};
 
-/// 2025-01-01. A fixed date makes a run repeatable.
-const START_DEFAULT: Stamp = Stamp(1_735_689_600 * SECOND_NS);
 const LENGTH_DEFAULT_NS: u64 = 7 * 24 * 60 * MINUTE_NS;
 const SYMBOL_DEFAULT: &str = "BTCUSDT";
 
@@ -26,8 +27,13 @@ pub(crate) struct GeneratedRecording {
 }
 
 /// A symbol that `config` defines keeps that definition, and its reference price if it has one.
-pub(crate) fn open(markets: &Markets, seed: u64, config: &Config) -> Result<GeneratedRecording> {
-    let from = markets.from.map_or(START_DEFAULT, |from| Stamp(from.0 - from.0 % SECOND_NS));
+pub(crate) fn open(
+    markets: &Markets,
+    seed: u64,
+    shape: BookShape,
+    config: &Config,
+) -> Result<GeneratedRecording> {
+    let from = markets.from.map_or(RECORDED_ORIGIN, |from| Stamp(from.0 - from.0 % SECOND_NS));
     let until = markets.to.unwrap_or(Stamp(from.0 + LENGTH_DEFAULT_NS));
     ensure!(
         until > from,
@@ -39,8 +45,9 @@ pub(crate) fn open(markets: &Markets, seed: u64, config: &Config) -> Result<Gene
     }
     named.iter_mut().for_each(|pair| pair.is_contract |= markets.futures);
     let market = DemoMarket { named, prices: markets.prices, seed, ..DemoMarket::default() };
-    let mut known = market.configuration()?.venue.instruments;
-    known.retain(|instrument| market.is_named(instrument.definition.symbol.as_str()));
+    let known = market.configuration()?.venue.instruments.into_iter();
+    let mut known =
+        BTreeMap::from_iter(known.map(|known| (known.definition.symbol.to_string(), known)));
     let mut instruments = Vec::new();
     let mut listings = Vec::new();
     let mut models = Vec::new();
@@ -48,21 +55,22 @@ pub(crate) fn open(markets: &Markets, seed: u64, config: &Config) -> Result<Gene
     for pair in &market.named {
         let is_meant = |other: &Instrument| other.definition.symbol.as_str() == pair.symbol();
         // A symbol that is named twice is gone the second time.
-        let Some(index) = known.iter().position(is_meant) else { continue };
-        let instrument = with_flags(known.swap_remove(index), markets);
+        let Some(instrument) = known.remove(&pair.symbol()) else { continue };
+        let instrument = with_flags(instrument, markets);
         let configured = config.venue.instruments.iter().find(|other| is_meant(other));
         let mut definition = configured.unwrap_or(&instrument).definition;
         if definition.reference_price.is_zero() {
             definition.reference_price = instrument.definition.reference_price;
         }
         let model = first_model(&definition, market.generated(false), from);
+        let model = PriceModel { origin: RECORDED_ORIGIN, ..model.in_series(RECORDED_SERIES) };
         let path = PricePath::new(model, &definition);
         listings.push(listing(pair, &path, &instrument));
         instruments.push(Instrument { definition, ..instrument });
         models.push(model);
         paths.push(path);
     }
-    let recording = Recording::generated(listings, paths, from..until);
+    let recording = Recording::generated(listings, paths, from..until, shape);
     Ok(GeneratedRecording { recording, instruments, models })
 }
 
@@ -88,6 +96,7 @@ fn listing(pair: &Pair, path: &PricePath, instrument: &Instrument) -> Listing {
         notional_min: instrument.definition.filters.notional.min,
         price: path.price(model.time),
         detail: Detail::Trades,
+        ticks: Vec::new(),
         candle_ns: 0,
         exchange_info: None,
         contract: ContractCoverage::default(),

@@ -10,11 +10,13 @@ use feed::update::Listing;
 use node::venue::VenueState;
 use pnl::MIRROR_ACCOUNT;
 use protocol::command::{AccountName, DefineAccount, SetFees, Transfer, account_permission};
-use protocol::instrument::{AssetName, LotSize, PriceFilter, Symbol, filter};
+use protocol::instrument::{
+    AssetName, FILTER_MAX, LotSize, PercentPriceBySide, PriceFilter, Symbol, TrailingDelta, filter,
+};
 use protocol::mirror::{MirrorPolicy, SetMirror, WithdrawMirror};
 use protocol::{
     Amount, Command, Envelope, FeeScope, InstrumentDefinition, InstrumentStatus, Price, Quantity,
-    SCALE, StpMode, Text, TransferDirection,
+    SCALE, Stamp, StpMode, Text, TransferDirection,
 };
 
 use super::contracts;
@@ -23,12 +25,22 @@ use crate::generated::plan::GeneratedBooks;
 
 /// The mirror account's balance in each asset: more than any book holds.
 const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));
-/// What the demo's accounts get of an asset that the demo does not have.
+/// What the demo's accounts get of a mirrored asset that the demo does not have.
 pub(crate) const DEMO_FUNDS: Amount = Amount(1_000_000_000 * SCALE as i128);
 /// The same of a futures wallet. With more, no position would ever have a liquidation price.
 pub(crate) const DEMO_WALLET_FUNDS: Amount = Amount(10_000 * SCALE as i128);
-/// The maximum price and quantity if the venue gives none. Clients would treat 0 as a real limit.
-const FILTER_MAX: u64 = 90_000_000_000 * SCALE;
+/// A generated symbol brings them at least this many dollars' worth of each asset.
+const GENERATED_FUNDS_DOLLARS: u32 = 100_000;
+/// The limits of the filters that a recording does not state. No order reaches them.
+const COUNT_MAX: u32 = 1_000_000;
+const PRICE_MULTIPLE_MAX: u64 = 10_000;
+const ICEBERG_PARTS_MAX: u32 = 1_000;
+const TRAILING_DELTA_MAX: u32 = 1_000_000;
+
+/// What the demo's accounts get of the base asset and the quote asset of a generated symbol.
+pub(crate) fn generated_funds(definition: &InstrumentDefinition) -> [Amount; 2] {
+    generator::amounts_worth(GENERATED_FUNDS_DOLLARS, definition)
+}
 
 /// Binance Spot's symbols keep their names, or else those of another venue with its API, as do symbols that occur only
 /// once in a recording. Others get their venue as a suffix. Contracts count apart from spot symbols.
@@ -124,15 +136,66 @@ fn definition(listing: &Listing, suffix: &str) -> Result<InstrumentDefinition> {
     Ok(defined)
 }
 
+/// Bots read filters by their position, so all that Binance has are listed.
 fn by_grid(listing: &Listing, mut open: InstrumentDefinition) -> InstrumentDefinition {
-    let (Listing { tick, lot, .. }, filters) = (listing, &mut open.filters);
-    filters.present = filter::PRICE | filter::LOT_SIZE | filter::NOTIONAL;
-    filters.price = PriceFilter { min: *tick, max: Price(FILTER_MAX), tick: *tick };
-    filters.lot_size = LotSize { min: *lot, max: Quantity(FILTER_MAX), step: *lot };
-    (filters.notional.min, filters.notional.max) =
-        (listing.notional_min, Amount(FILTER_MAX.into()));
+    let filters = &mut open.filters;
+    filters.present = filter::PRICE
+        | filter::LOT_SIZE
+        | filter::ICEBERG_PARTS
+        | filter::MARKET_LOT_SIZE
+        | filter::TRAILING_DELTA
+        | filter::PERCENT_PRICE_BY_SIDE
+        | filter::NOTIONAL
+        | filter::MAX_NUM_ORDERS
+        | filter::MAX_NUM_ORDER_LISTS
+        | filter::MAX_NUM_ALGO_ORDERS
+        | filter::MAX_NUM_ORDER_AMENDS;
+    filters.price = PriceFilter { min: listing.tick, max: Price(FILTER_MAX), tick: listing.tick };
+    filters.lot_size = any_lots_of(listing);
+    filters.iceberg_parts = ICEBERG_PARTS_MAX;
+    filters.market_lot_size = LotSize { max: Quantity(FILTER_MAX), ..filters.market_lot_size };
+    filters.trailing_delta = TrailingDelta {
+        min_above: 1,
+        max_above: TRAILING_DELTA_MAX,
+        min_below: 1,
+        max_below: TRAILING_DELTA_MAX,
+    };
+    filters.percent_price_by_side = PercentPriceBySide {
+        bid_multiplier_up: PRICE_MULTIPLE_MAX * SCALE,
+        bid_multiplier_down: SCALE / PRICE_MULTIPLE_MAX,
+        ask_multiplier_up: PRICE_MULTIPLE_MAX * SCALE,
+        ask_multiplier_down: SCALE / PRICE_MULTIPLE_MAX,
+        average_minutes: 0,
+    };
+    filters.notional.min = listing.notional_min;
+    filters.notional.max = Amount(FILTER_MAX.into());
     filters.notional.apply_min_to_market = !listing.notional_min.is_zero();
+    filters.max_num_orders = COUNT_MAX;
+    filters.max_num_order_lists = COUNT_MAX;
+    filters.max_num_algo_orders = COUNT_MAX;
+    filters.max_num_order_amends = COUNT_MAX;
     InstrumentDefinition { default_stp_mode: StpMode::ExpireMaker, ..open }
+}
+
+fn any_lots_of(listing: &Listing) -> LotSize {
+    LotSize { min: listing.lot, max: Quantity(FILTER_MAX), step: listing.lot }
+}
+
+/// Gives an instrument the tick that its recording has at this recorded time. If an exchangeInfo file has stated
+/// another, that file is of another time, and so is its lot.
+pub(crate) fn set_tick_of_time(
+    definition: &mut InstrumentDefinition,
+    listing: &Listing,
+    time: Stamp,
+) {
+    let tick = listing.tick_at(time);
+    if !listing.ticks.is_empty() && tick != definition.filters.price.tick {
+        *definition = definition.with_tick(tick);
+        let filters = &mut definition.filters;
+        filters.lot_size = any_lots_of(listing);
+        filters.market_lot_size.min = Quantity::ZERO;
+        filters.market_lot_size.step = Quantity::ZERO;
+    }
 }
 
 /// Makes these instruments mirrors, initially suspended, and ends the other mirrors of an earlier run. Earlier
@@ -170,7 +233,7 @@ pub(crate) fn plan(
     let mut contracts: BTreeSet<Symbol> = contracts.map(|it| it.definition.symbol).collect();
     contracts.extend(state.contracts.keys());
     let requested = &symbols | &generated.requested;
-    commands.extend(deposits(&mirrored, &requested, &contracts, demo, state)?);
+    commands.extend(deposits(&mirrored, &generated.all, &requested, &contracts, demo, state)?);
     for &InstrumentDefinition { symbol, .. } in &mirrored {
         let table = |symbol| configured.mirrors.iter().find(|it| it.symbol == symbol);
         let given = table(symbol).or(table(Symbol::EMPTY));
@@ -187,6 +250,7 @@ pub(crate) fn plan(
 /// The mirror's account gets all assets, and the demo's accounts those of the `requested` symbols.
 fn deposits(
     mirrored: &[InstrumentDefinition],
+    generated: &[InstrumentDefinition],
     requested: &BTreeSet<Symbol>,
     contracts: &BTreeSet<Symbol>,
     demo: Option<&Venue>,
@@ -204,13 +268,17 @@ fn deposits(
     let requested = mirrored.iter().filter(|definition| requested.contains(&definition.symbol));
     let requested = BTreeSet::from_iter(requested.flat_map(assets_of));
     let has_chosen_funds = demo.is_some_and(|demo| demo_account::has_chosen_funds(demo, state));
+    let usual_funds = BTreeMap::from_iter(generated.iter().flat_map(|definition| {
+        [definition.base, definition.quote].into_iter().zip(generated_funds(definition))
+    }));
     let mut commands = Vec::new();
     for (asset, is_wallet) in BTreeSet::from_iter(assets) {
         let is_usual =
             |deposit: &Deposit| deposit.asset == asset && !demo_account::is_chosen(&deposit.id);
         let lacking = demo.filter(|demo| !demo.deposits.iter().any(is_usual));
         let lacking = lacking.filter(|_| requested.contains(&(asset, is_wallet)));
-        let funds = if is_wallet { DEMO_WALLET_FUNDS } else { DEMO_FUNDS };
+        let spot_funds = usual_funds.get(&asset).copied().unwrap_or(DEMO_FUNDS);
+        let funds = if is_wallet { DEMO_WALLET_FUNDS } else { spot_funds };
         let users = lacking.iter().flat_map(|demo| &demo.accounts).map(|it| (it.name, funds));
         let users =
             users.filter(|(name, _)| !has_chosen_funds || name.as_str() != demo_account::ACCOUNT);

@@ -41,6 +41,7 @@ pub(crate) struct Handles {
     pub(crate) listings: Vec<Listing>,
     pub(crate) instruments: Vec<InstrumentDefinition>,
     pub(crate) contracts: Vec<MirroredContract>,
+    pub(crate) tick_warnings: Vec<String>,
     pub(crate) deposits: Vec<Deposit>,
     pub(crate) shape: BookShape,
 }

@@ -87,6 +87,7 @@ impl MirrorSlot {
         let mut mirrors =
             Mirrors::new(slot, Arc::clone(&sources.mirror_status), &before, may_wait)?;
         mirrors.set_shape(sources.shape);
+        mirrors.follow_ticks_of(&sources.listings);
         for (listing, &count) in sources.past_trades.iter().enumerate().filter(|it| *it.1 > 0) {
             mirrors.skip_trade_ids(listing, count)?;
         }

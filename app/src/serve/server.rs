@@ -177,6 +177,7 @@ impl Server {
             clock_requests: Arc::clone(&start.clock_requests),
             recording: sources.recording.clone().context("no recording is played")?,
             listings: sources.listings.clone(),
+            tick_warnings: sources.tick_warnings.clone(),
             instruments: sources.instruments.clone(),
             contracts: sources.contracts.clone(),
             deposits: start

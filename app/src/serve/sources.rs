@@ -44,6 +44,8 @@ pub(super) struct Sources {
     pub(super) instruments: Vec<InstrumentDefinition>,
     /// One entry for each instrument that is a contract.
     pub(super) contracts: Vec<MirroredContract>,
+    /// Whole sentences about ticks that change, or that differ from those of an exchangeInfo file.
+    pub(super) tick_warnings: Vec<String>,
     pub(super) mirror_status: Arc<MirrorStatus>,
     /// The start time of a recording. `None` for live markets.
     pub(super) recorded_from: Option<Stamp>,
@@ -100,10 +102,11 @@ impl Sources {
         let (mut span, mut recording, mut first_marks) = (None, None, Vec::new());
         let mut models = Vec::new();
         let mut generated_instruments = None;
+        let mut first_time = Stamp(0);
         let known_before = KnownSources::read(&config.local.data_directory);
         let mut known = None;
         let mut is_reachable = true;
-        let listings = if is_live {
+        let mut listings: Vec<Listing> = if is_live {
             let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
             let described = mirroring::listings(&markets.mirror, &options).or_else(|error| {
                 let Some(known) = known_before.listings(&options) else { return Err(error) };
@@ -115,11 +118,14 @@ impl Sources {
         } else {
             prepare_recorded(args, markets, config)?;
             let replay = if markets.is_generated() {
-                let generated = generated::open(markets, args.seed, config)?;
+                let generated = generated::open(markets, args.seed, shape, config)?;
                 let mut replay = prepare_replay(generated.recording, markets, config, signals)?;
                 // The models give the history, which ends where the clock begins.
                 let time = replay.rounds.start();
-                let shifted = |model| PriceModel { origin: time, time, ..model };
+                let shifted = |model: PriceModel| {
+                    let origin = Stamp((model.origin.0 + time.0).saturating_sub(model.time.0));
+                    PriceModel { origin, time, ..model }
+                };
                 models = generated.models.into_iter().map(shifted).collect();
                 replay.pasts.clear();
                 replay.contract_pasts.clear();
@@ -134,6 +140,7 @@ impl Sources {
                     signals,
                 )?
             };
+            first_time = replay.span.0;
             contract_pasts = replay.contract_pasts;
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
             replay.pasts.into_iter().enumerate().try_for_each(|past| sender.send(past))?;
@@ -145,6 +152,9 @@ impl Sources {
             Some(generated) => generated,
             None => instruments::define(&listings, is_live, markets.futures)?,
         };
+        for (instrument, listing) in defined.iter_mut().zip(&listings) {
+            instruments::set_tick_of_time(&mut instrument.definition, listing, first_time);
+        }
         // The mark of a contract starts at its reference price.
         for (it, mark) in defined.iter_mut().zip(first_marks).filter(|it| it.0.contract.is_some()) {
             it.definition.reference_price = mark;
@@ -153,6 +163,13 @@ impl Sources {
             contracts::set_fixed_rates(&listings, &mut defined, markets.funding_rate, config)?;
         }
         add_instruments(&mut defined, !is_live, config, demo)?;
+        // A configured definition keeps its tick.
+        for (listing, _) in listings.iter_mut().zip(&defined).filter(|(_, own)| !is_mirrored(own)) {
+            listing.ticks.clear();
+        }
+        let tick_warnings =
+            span.map_or(Vec::new(), |span| recordings::tick_warnings(&listings, span));
+        tick_warnings.iter().for_each(|warning| warn!("{warning}"));
         let contracts = listings.iter().zip(&defined).filter_map(|(listing, it)| {
             let (symbol, terms) = (it.definition.symbol, it.contract.as_ref()?);
             if markets.is_generated() {
@@ -198,6 +215,7 @@ impl Sources {
             listings,
             instruments,
             contracts,
+            tick_warnings,
             mirror_status,
             recorded_from: rounds.as_ref().map(Rounds::start),
             shape,

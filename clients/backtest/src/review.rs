@@ -69,7 +69,7 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
     for (update, count) in updates.zip(1..) {
         progress.count(count, "steps");
         let symbol = &mut symbols[update.listing];
-        symbol.anomalies.follow(&update, played.listings[update.listing].tick);
+        symbol.anomalies.follow(&update, played.listings[update.listing].tick_at(update.time));
         let Some(Change::Candle(candle)) = update.changes.last() else { continue };
         let revaluations = review.revaluations.get_or_insert_default();
         let generated = shifted(step_time(update.time, candle.until, 1))..=shifted(candle.until);

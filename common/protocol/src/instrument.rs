@@ -29,6 +29,9 @@ pub mod flag {
     pub const TRADABLE: u32 = (1 << 9) - 1;
 }
 
+/// The maximum price and quantity if a venue gives none. Clients would treat 0 as a real limit.
+pub const FILTER_MAX: u64 = 90_000_000_000 * crate::number::SCALE;
+
 /// Bits of [`Filters::present`]. A filter that is not present is not shown to clients. A limit of 0
 /// disables its rule.
 pub mod filter {
@@ -253,6 +256,16 @@ impl InstrumentDefinition {
             filters: Filters::NONE,
             other_filters: Bytes::EMPTY,
         }
+    }
+
+    /// Returns the definition for another tick. The price limits and the precision were meant for the old one, so they
+    /// are lifted.
+    pub fn with_tick(mut self, tick: Price) -> InstrumentDefinition {
+        if self.filters.price.tick != tick {
+            self.filters.price = PriceFilter { min: tick, max: Price(FILTER_MAX), tick };
+            self.quote_precision = 8;
+        }
+        self
     }
 }
 

@@ -41,6 +41,18 @@ impl BookShape {
         BookShape { depth: self.depth.min(Quantity(Quantity::MAX.0 / SIDE_DEPTHS)), ..self }
     }
 
+    /// Levels are at least a tick apart. If that is more than the slippage, each holds the quantity of the finer levels
+    /// that it replaces. Returns that multiple of `depth`.
+    pub fn depth_for_tick(&self, depth: u128, price: Price, tick: Price) -> u128 {
+        const UNIT: u128 = 100;
+        const RATIO_MAX: u128 = 10_000 * UNIT;
+        let spacing = u128::from(price.0) * u128::from(self.slippage);
+        let ratio = (u128::from(tick.0) * u128::from(SCALE) * UNIT).checked_div(spacing);
+        let ratio = ratio.unwrap_or(UNIT).clamp(UNIT, RATIO_MAX);
+        // The quantity within a distance grows with that distance to the power of 1.5.
+        depth.saturating_mul(ratio * (ratio * UNIT).isqrt()) / (UNIT * UNIT)
+    }
+
     /// Returns the book around a trade. If the spread is only one tick, the trade is at its maker's best price.
     pub fn around(&self, (price, taker): (Price, Side), tick: u64, lot: u64) -> SyntheticBook {
         let part = |rate: u32| (u128::from(price.0) * u128::from(rate) / u128::from(SCALE)) as u64;
@@ -282,6 +294,22 @@ mod tests {
         );
         assert_eq!(best(3_500_000, 1_000, Side::Buy), (980, 1_020));
         assert_eq!(best(0, 1_005, Side::Sell), (1_000, 1_020));
+    }
+
+    #[test]
+    fn a_coarse_tick_leaves_about_as_much_within_a_distance() {
+        let price = Price(SCALE);
+        let within_five_percent = |tick: u64| {
+            let shape = BookShape { spread: 0, slippage: 40_000, depth: Quantity::ZERO };
+            let depth = Quantity(shape.depth_for_tick(1_000, price, Price(tick)) as u64);
+            let book = BookShape { depth, ..shape }.around((price, Side::Buy), tick, 1);
+            let near = book.levels(Side::Sell).filter(|(level, _)| level.0 <= price.0 / 100 * 105);
+            near.map(|(_, quantity)| quantity.0).sum::<u64>()
+        };
+        let fine = within_five_percent(1);
+        for tick in [10_000, 100_000, 1_000_000] {
+            assert!((fine / 2..fine * 2).contains(&within_five_percent(tick)), "tick {tick}");
+        }
     }
 
     #[test]

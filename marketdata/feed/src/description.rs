@@ -62,6 +62,7 @@ impl Description {
                 multiplier,
             )?,
             detail: Detail::Levels,
+            ticks: Vec::new(),
             candle_ns: 0,
             exchange_info: self.exchange_info.clone().filter(|_| is_as_described),
             contract: ContractCoverage::default(),

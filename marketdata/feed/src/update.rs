@@ -31,7 +31,10 @@ pub struct Listing {
     /// The number of the venue's units in one of ours. It is a power of ten, and 1 unless prices have more
     /// than 8 decimal places or the quantities of a book are too large. Updates and the fields below use our units.
     pub multiplier: u64,
+    /// It divides all prices.
     pub tick: Price,
+    /// The venue's tick from each time on, the first from time 0. Empty unless it was inferred from trades or candles.
+    pub ticks: Vec<(Stamp, Price)>,
     pub lot: Quantity,
     /// 0 if unknown.
     pub notional_min: Amount,
@@ -44,6 +47,14 @@ pub struct Listing {
     pub exchange_info: Option<String>,
     /// Empty for a live source.
     pub contract: ContractCoverage,
+}
+
+impl Listing {
+    /// The venue's tick at a recorded time. Orders from before its last change may still trade between the ticks.
+    pub fn tick_at(&self, time: Stamp) -> Price {
+        let begun = &self.ticks[..self.ticks.partition_point(|(from, _)| *from <= time)];
+        begun.last().map_or(self.tick, |(_, tick)| *tick)
+    }
 }
 
 /// The times for which a recording has the data of a futures contract. Each list is sorted, and its ranges
@@ -113,6 +124,8 @@ pub enum Change {
     /// The quantity of the best level of a book that the engine computes. After a [`Change::Snapshot`], it
     /// marks the book as being of that kind.
     Depth { quantity: Quantity },
+    /// The venue's tick from here on. It is the last change of its update.
+    Tick { tick: Price },
     /// The volume of the rest of the open candle, which limits the fills of resting orders.
     Volume { quantity: Quantity },
     /// A contract's mark price, which is valid until the next one, but at most until `until`. After a trade or a

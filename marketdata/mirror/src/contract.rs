@@ -7,7 +7,8 @@ use protocol::futures::{
     SettleFunding,
 };
 use protocol::{
-    Command, Envelope, InstrumentId, MILLISECOND_NS, MINUTE_NS, Price, SECOND_NS, Stamp,
+    AccountId, AssetId, Command, Envelope, InstrumentId, MILLISECOND_NS, MINUTE_NS, Price,
+    SECOND_NS, Stamp,
 };
 
 /// The source's clock may be ahead of ours by this much when it moves on to the next funding time.
@@ -27,6 +28,8 @@ pub(crate) enum Fallback {
 pub(crate) struct SourceContract {
     pub(crate) definition: ContractDefinition,
     instrument: InstrumentId,
+    pub(crate) wallet: AssetId,
+    pub(crate) insurance: AccountId,
     /// The source's newest prices, and the time up to which they are valid.
     mark: Price,
     index: Price,
@@ -51,6 +54,8 @@ impl SourceContract {
         SourceContract {
             definition: defined.contract,
             instrument: defined.instrument,
+            wallet: defined.wallet,
+            insurance: defined.insurance,
             mark: Price::ZERO,
             index: Price::ZERO,
             valid_until: Stamp(0),

@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use protocol::command::{DefineInstrument, OrderRequest, Origin};
 use protocol::event::CommandBegan;
-use protocol::futures::{PositionChanged, PositionSide, SettleFunding};
+use protocol::futures::{PositionChanged, SettleFunding};
 use protocol::instrument::{InstrumentDefinition, Symbol};
 use protocol::mirror::{MirrorPolicy, UpdateMirror};
 use protocol::rules::LEADER_SLOT;
@@ -21,6 +21,7 @@ use tracing::warn;
 use crate::contract::SourceContract;
 use crate::gauge::TopLevels;
 use crate::local_orders::LocalOrders;
+use crate::margins::Margins;
 use crate::points::PointQueue;
 use crate::position::PositionTracker;
 use crate::source::SourceBook;
@@ -35,6 +36,8 @@ pub(crate) struct Mirror {
     pub(crate) depth: u32,
     pub(crate) policy: Option<MirrorPolicy>,
     pub(crate) definition: Option<Box<InstrumentDefinition>>,
+    /// Its tick changes with that of its recording.
+    pub(crate) follows_tick: bool,
     /// The venue does not trade the symbol, so the mirror is withdrawn.
     pub(crate) is_halted: bool,
     pub(crate) book: SourceBook,
@@ -76,8 +79,7 @@ pub(crate) struct ExchangeState {
     pub(crate) listings: BTreeMap<InstrumentId, usize>,
     /// All contracts of the venue, mirrored or not.
     pub(crate) contracts: BTreeMap<InstrumentId, SourceContract>,
-    /// The open positions on mirrored contracts, except those of the mirrors.
-    pub(crate) positions: BTreeSet<(InstrumentId, AccountId, PositionSide)>,
+    pub(crate) margins: Margins,
     pub(crate) in_flight: VecDeque<InFlightUpdate>,
     pub(crate) completed: u64,
     /// The sequence of our last completed command.
@@ -123,6 +125,7 @@ impl ExchangeState {
                 lock(&self.status.gauges[listing]).withdrawn(it.reason, self.now());
             }
             Event::PositionChanged(it) => self.follow_position(it),
+            Event::BalanceChanged(change) => self.margins.follow_balance(change),
             Event::InstrumentDefined(it) => {
                 let is_it = |mirror: &Mirror| mirror.symbol == it.definition.symbol;
                 let Some(listing) = self.mirrors.iter().position(is_it) else { return };
@@ -143,6 +146,7 @@ impl ExchangeState {
             }
             _ if is_own => {}
             Event::ContractDefined(it) => {
+                self.margins.wallets.insert(it.wallet);
                 let contract = self.contracts.entry(it.instrument);
                 contract.or_insert_with(|| SourceContract::new(it)).definition = it.contract;
             }
@@ -179,9 +183,9 @@ impl ExchangeState {
         let Some(&listing) = self.listings.get(&change.instrument) else { return };
         let key = (change.instrument, change.account, change.position_side);
         if change.position.quantity.is_zero() {
-            self.positions.remove(&key);
+            self.margins.positions.remove(&key);
         } else if change.account != self.mirrors[listing].account {
-            self.positions.insert(key);
+            self.margins.positions.insert(key, change.position);
         }
     }
 

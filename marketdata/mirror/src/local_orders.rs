@@ -4,16 +4,25 @@
 use std::collections::{BTreeSet, HashMap};
 
 use protocol::command::OrderRequest;
-use protocol::futures::{AlgoAccepted, AlgoKind, AlgoStatus};
-use protocol::{Event, OrderId, OrderStatus, Price, Side};
+use protocol::futures::{AlgoAccepted, AlgoKind, AlgoRequest, AlgoStatus};
+use protocol::{AccountId, Event, OrderId, OrderStatus, Price, Quantity, Side};
 
 #[derive(Debug, Default)]
 pub(crate) struct LocalOrders {
     orders: HashMap<OrderId, LocalOrder>,
-    /// Whether each algo order acts on a rising price, and from which price on. Algo ids are apart from order ids.
-    algos: HashMap<OrderId, (bool, Price)>,
+    /// Algo ids are apart from order ids.
+    algos: HashMap<OrderId, LocalAlgo>,
     /// The orders that act when the price falls to theirs, and when it rises to theirs.
     prices: [BTreeSet<(Price, OrderId)>; 2],
+}
+
+#[derive(Debug, Clone, Copy)]
+struct LocalAlgo {
+    /// Whether it acts on a rising price, and from which price on.
+    rises: bool,
+    price: Price,
+    account: AccountId,
+    quantity: Quantity,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -46,6 +55,18 @@ impl LocalOrders {
         falling.last().is_none_or(|it| it.0 < low) && rising.first().is_none_or(|it| it.0 > high)
     }
 
+    /// The account and the quantity of each order that acts in this range.
+    pub(crate) fn inside(&self, (low, high): (Price, Price)) -> Vec<(AccountId, Quantity)> {
+        let [falling, rising] = &self.prices;
+        let falling = falling.iter().rev().take_while(|(price, _)| *price >= low);
+        let rising = rising.iter().take_while(|(price, _)| *price <= high);
+        let of_id = |&(_, id): &(Price, OrderId)| {
+            let order = self.orders.get(&id).map(|own| (own.request.account, own.request.quantity));
+            order.into_iter().chain(self.algos.get(&id).map(|algo| (algo.account, algo.quantity)))
+        };
+        falling.chain(rising).flat_map(of_id).collect()
+    }
+
     /// Adds an order that was accepted.
     pub(crate) fn add(&mut self, id: OrderId, request: OrderRequest, is_pending: bool) {
         let is_waiting = request.kind.is_contingent();
@@ -59,7 +80,8 @@ impl LocalOrders {
             kind => (kind.waits_for_rise(request.side), request.trigger_price),
         };
         self.prices[usize::from(rises)].insert((price, OrderId(algo.0)));
-        self.algos.insert(OrderId(algo.0), (rises, price));
+        let AlgoRequest { account, quantity, .. } = *request;
+        self.algos.insert(OrderId(algo.0), LocalAlgo { rises, price, account, quantity });
     }
 
     /// Applies an event about an order that may be one of these.
@@ -68,7 +90,8 @@ impl LocalOrders {
             Event::OrderFilled(it) if it.status == OrderStatus::Filled => _ = self.remove(it.order),
             Event::OrderClosed(it) => _ = self.remove(it.order),
             Event::AlgoChanged(it) if it.status != AlgoStatus::New => {
-                if let Some((rises, price)) = self.algos.remove(&OrderId(it.algo.0)) {
+                if let Some(LocalAlgo { rises, price, .. }) = self.algos.remove(&OrderId(it.algo.0))
+                {
                     self.prices[usize::from(rises)].remove(&(price, OrderId(it.algo.0)));
                 }
             }

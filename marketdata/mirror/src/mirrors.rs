@@ -7,19 +7,21 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use bus::Slot;
-use feed::update::{Change, MarketUpdate};
+use feed::update::{Change, Listing, MarketUpdate};
 use protocol::command::{DefineInstrument, Tick};
 use protocol::mirror::{
     SetSourcePosition, SourceMessage, UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason,
 };
 use protocol::rules::{LEADER_SLOT, RULES_LEADER_SLOT, RULES_SOURCE_POSITION};
 use protocol::synthetic::{BookShape, PlayTrades, SkipTradeIds};
-use protocol::{Command, Envelope, Event, Origin, Record, Sequence, Stamp};
+use protocol::{Command, Envelope, Event, Origin, Price, Record, Sequence, Stamp};
 use tracing::warn;
 
 use crate::contract::{Fallback, SourceContract};
 use crate::exchange::{ExchangeState, InFlightUpdate, Mirror};
 use crate::gauge::TopLevels;
+use crate::joint_steps::{Step, slice_ends};
+use crate::margins::{Margins, Move};
 use crate::points::{PointQueue, begins_points};
 use crate::source::SourceBook;
 use crate::status::{MirrorStatus, lock};
@@ -52,6 +54,10 @@ pub(crate) enum Timing {
 /// Whether an update replaces the book or removes it.
 fn starts_over(update: &MarketUpdate) -> bool {
     matches!(update.changes.first(), Some(Change::Snapshot | Change::Lost { .. }))
+}
+
+fn new_tick(update: &MarketUpdate) -> Option<Price> {
+    if let Some(&Change::Tick { tick }) = update.changes.last() { Some(tick) } else { None }
 }
 
 fn fallback(mirror: &Mirror) -> Fallback {
@@ -100,7 +106,7 @@ impl Mirrors {
             command_kind: 0,
             listings: BTreeMap::new(),
             contracts: BTreeMap::new(),
-            positions: BTreeSet::new(),
+            margins: Margins::default(),
             in_flight: VecDeque::new(),
             completed: 0,
             sequence: Sequence::NONE,
@@ -147,6 +153,26 @@ impl Mirrors {
         self.shape = shape;
     }
 
+    /// Lets the instruments of those listings change their tick that have a history of ticks.
+    pub fn follow_ticks_of(&mut self, listings: &[Listing]) {
+        for (mirror, listing) in self.exchange.mirrors.iter_mut().zip(listings) {
+            mirror.follows_tick = !listing.ticks.is_empty();
+        }
+    }
+
+    fn set_tick(&mut self, listing: usize, tick: Price) -> Result<()> {
+        // A definition includes the status, which a command in flight may be about to change.
+        self.drain()?;
+        let mirror = self.exchange.mirrors.get(listing).filter(|mirror| mirror.follows_tick);
+        match mirror.and_then(|mirror| mirror.definition.as_deref()) {
+            Some(current) if current.filters.price.tick != tick => {
+                let definition = current.with_tick(tick);
+                self.send(DefineInstrument { envelope: Envelope::INTERNAL, definition }.into())
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Leaves out this many trade ids of a listing, for the trades before the start.
     pub fn skip_trade_ids(&mut self, listing: usize, count: u64) -> Result<()> {
         let mirror = self.exchange.mirrors.get(listing).context("an unknown listing")?;
@@ -164,6 +190,9 @@ impl Mirrors {
         next: Option<&MarketUpdate>,
         received: Instant,
     ) -> Result<()> {
+        if let Some(tick) = new_tick(update) {
+            self.set_tick(update.listing, tick)?;
+        }
         let (is_exact, is_interrupted) = (self.reaches_orders(update), self.is_interrupted());
         let mirrors = &mut self.exchange.mirrors;
         let mirror = mirrors.get_mut(update.listing).context("an update of an unknown listing")?;
@@ -273,7 +302,65 @@ impl Mirrors {
 
     /// Whether a local account has a position on a mirrored contract.
     pub(crate) fn has_positions(&self) -> bool {
-        !self.exchange.positions.is_empty()
+        !self.exchange.margins.positions.is_empty()
+    }
+
+    /// Whether these updates of one time can liquidate positions on several contracts that share their margin.
+    pub(crate) fn may_liquidate_jointly(&self, updates: &[MarketUpdate]) -> bool {
+        let ExchangeState { mirrors, contracts, margins, .. } = &self.exchange;
+        if contracts.len() < 2 || self.is_interrupted() {
+            return false;
+        }
+        let mut ranges = BTreeMap::new();
+        for update in updates {
+            let Some(points) = mirrors.get(update.listing).and_then(|own| own.points.as_ref())
+            else {
+                continue;
+            };
+            let (low, high) = points.range(update);
+            let range = ranges.entry(update.listing).or_insert((low, high));
+            *range = (low.min(range.0), high.max(range.1));
+        }
+        let moves = mirrors.iter().enumerate().filter_map(|(listing, mirror)| {
+            let contract = contracts.get(&mirror.instrument)?;
+            let price = contract.sent_mark().or_else(|| mirror.points.as_ref()?.last_price())?;
+            let (low, high) = ranges.get(&listing).copied().unwrap_or((price, price));
+            let range = (low.min(price), high.max(price));
+            Some(Move {
+                instrument: mirror.instrument,
+                definition: &contract.definition,
+                wallet: contract.wallet,
+                insurance: contract.insurance,
+                range,
+                orders: mirror.local_orders.inside(range),
+            })
+        });
+        margins.may_be_liquidated(moves)
+    }
+
+    /// Plays the steps that different listings make inside their candles at this time.
+    pub(crate) fn follow_jointly(&mut self, updates: &[MarketUpdate], time: Stamp) -> Result<()> {
+        let mut steps = Vec::from_iter(updates.iter().map(|update| {
+            let definition = self.exchange.mirrors[update.listing].definition.as_deref();
+            Step::new(update, definition.map_or(Price(1), |own| own.filters.price.tick))
+        }));
+        for end in slice_ends(&steps).into_iter().filter(|_| !updates.is_empty()) {
+            for slice in steps.iter_mut().filter_map(|step| step.take_until(end)) {
+                self.follow(&slice, None, Instant::now())?;
+            }
+            self.tick(time)?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn is_contract(&self, listing: usize) -> bool {
+        let mirror = self.exchange.mirrors.get(listing);
+        mirror.is_some_and(|mirror| self.exchange.contracts.contains_key(&mirror.instrument))
+    }
+
+    /// Whether a local account may have positions on several contracts.
+    pub(crate) fn has_several_positions(&self) -> bool {
+        self.exchange.margins.positions.len() > 1
     }
 
     pub(crate) fn is_interrupted(&self) -> bool {
@@ -309,6 +396,7 @@ impl Mirrors {
         match () {
             () if self.is_interrupted() || starts_over(update) => Timing::OnTime,
             () if self.reaches_orders(update) => Timing::ReachesOrders,
+            () if new_tick(update).is_some() => Timing::OnTime,
             () if is_at_gap || update.is_of_contract() || has_marks() => Timing::OnTime,
             () if points.has_room_for(update) => Timing::Ahead,
             () => Timing::NextCommand,

@@ -76,6 +76,7 @@ impl ListingPast {
             | Change::Candle(_)
             | Change::Waypoint { .. }
             | Change::Depth { .. }
+            | Change::Tick { .. }
             | Change::Volume { .. }
             | Change::Mark { .. }
             | Change::MarkCandle(_)

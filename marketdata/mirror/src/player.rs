@@ -6,12 +6,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use feed::update::MarketUpdate;
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Speed};
 use protocol::mirror::{ClockAction, ClockMove, MoveClock};
 use protocol::{Envelope, MILLISECOND_NS, SCALE, SECOND_NS, Stamp};
 use tracing::info;
 
 use crate::gauge::ENDED;
+use crate::joint_steps::is_step;
 use crate::mirrors::{IDLE, Mirrors, Timing};
 use crate::recorded_feed::RecordedFeed;
 use crate::rounds::Rounds;
@@ -171,6 +173,12 @@ impl Player {
     /// Sends the next trades up to `limit` that no local order depends on, as one command for each symbol.
     /// Returns the time of the last one, and the timing of the update after it.
     fn play_ahead(&mut self, limit: Stamp) -> Result<(Option<Stamp>, Timing)> {
+        // Prices that can liquidate are played on time, so that all contracts move before each tick.
+        if self.mirrors.has_several_positions()
+            && (self.status.candle_ns > 0 || self.mirrors.may_liquidate_jointly(&[]))
+        {
+            return Ok((None, Timing::OnTime));
+        }
         let limit = match self.mirrors.has_positions() {
             true => limit.min(Stamp(self.time.0.saturating_add(POSITION_AHEAD_NS))),
             false => limit,
@@ -238,14 +246,30 @@ impl Player {
             self.mirrors.end(ENDED, true)?;
             self.feed.iter_mut().for_each(|it| it.end(ENDED, time));
         }
-        let mut has_reached_orders = false;
-        while let Some(update) = self.rounds.take(time) {
-            has_reached_orders |= self.mirrors.timing(&update) == Timing::ReachesOrders;
-            self.mirrors.follow(&update, self.rounds.peek(), Instant::now())?;
-            self.has_book_update |= self.feed.as_mut().is_some_and(|it| it.follow(&update));
-            (self.last_activity, self.played) = (time, self.played + 1);
+        let mut updates = Vec::from_iter(std::iter::from_fn(|| self.rounds.take(time)));
+        self.played += updates.len() as u64;
+        if !updates.is_empty() {
+            self.last_activity = time;
+        }
+        let may_liquidate = self.mirrors.may_liquidate_jointly(&updates);
+        if may_liquidate {
+            let is_joint = |update: &mut MarketUpdate| {
+                is_step(update) && self.mirrors.is_contract(update.listing)
+            };
+            let steps = Vec::from_iter(updates.extract_if(.., is_joint));
+            self.mirrors.follow_jointly(&steps, time)?;
+        }
+        let mut has_reached_orders = may_liquidate;
+        for (index, update) in updates.iter().enumerate() {
+            has_reached_orders |= self.mirrors.timing(update) == Timing::ReachesOrders;
+            let next = updates.get(index + 1).or(self.rounds.peek());
+            self.mirrors.follow(update, next, Instant::now())?;
+            self.has_book_update |= self.feed.as_mut().is_some_and(|it| it.follow(update));
         }
         self.mirrors.pass_time(time)?;
+        if may_liquidate {
+            self.tick(time)?;
+        }
         Ok(has_reached_orders && self.mirrors.is_batching)
     }
 
@@ -364,6 +388,11 @@ impl Player {
         self.pay_skipped_funding(to)?;
         self.advance(to)?;
         self.mirrors.resume();
+        // Positions that share their margin are liquidated at a tick, once all their markets are back.
+        if self.mirrors.has_several_positions() {
+            self.settle()?;
+            self.tick(to)?;
+        }
         Ok(())
     }
 

@@ -50,6 +50,7 @@ impl SourceBook {
             Change::Candle(_)
             | Change::Waypoint { .. }
             | Change::Depth { .. }
+            | Change::Tick { .. }
             | Change::Volume { .. }
             | Change::Gap
             | Change::Mark { .. }

@@ -78,6 +78,7 @@ impl Book {
             Change::Depth { quantity } => self.depth = Some(quantity),
             Change::Volume { quantity } => self.volume = Some(quantity),
             Change::Gap
+            | Change::Tick { .. }
             | Change::Candle(_)
             | Change::Mark { .. }
             | Change::MarkCandle(_)

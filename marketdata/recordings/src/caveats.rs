@@ -1,6 +1,7 @@
-//! Warnings about candles that cannot be played as they were recorded.
+//! Warnings about prices that are generated, and about candles that cannot be played as they were recorded.
 
 use cli_support::escaped::Escaped;
+use feed::adapter::{GENERATED_A, GENERATED_B};
 use feed::update::{Change, Listing, MarketUpdate};
 
 use crate::interval::Interval;
@@ -8,9 +9,18 @@ use crate::time::shown;
 
 /// The number of updates at the start of a recording whose times are checked.
 const CHECKED_MAX: usize = 2_000;
+const GENERATED: &str = "The prices are generated and cannot be predicted, so a profit says nothing about a real market.";
 
 /// Returns whole sentences.
 pub(crate) fn of(listings: &[Listing], updates: impl Iterator<Item = MarketUpdate>) -> Vec<String> {
+    let is_generated = |listing: &Listing| {
+        ["generated", GENERATED_A, GENERATED_B].contains(&listing.venue.as_str())
+    };
+    let generated = listings.iter().any(is_generated).then_some(GENERATED.to_owned());
+    generated.into_iter().chain(of_candles(listings, updates)).collect()
+}
+
+fn of_candles(listings: &[Listing], updates: impl Iterator<Item = MarketUpdate>) -> Vec<String> {
     let longest = listings.iter().filter(|it| it.candle_ns > 0).max_by_key(|it| it.candle_ns);
     let Some(longest) = longest else { return Vec::new() };
     let off_grid = updates.take(CHECKED_MAX).find_map(|it| off_grid(&listings[it.listing], &it));

@@ -13,7 +13,7 @@ use crate::part::Findings;
 /// Binance's whole response has about 20 MB.
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
-/// Gives each listing without filters those that one of the files has. Its tick and lot stay those of its data.
+/// Gives each listing without filters those that one of the files has. `ticks` decides whether their tick counts.
 pub(crate) fn add(
     files: &[Input],
     listings: &mut [Listing],

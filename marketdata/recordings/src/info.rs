@@ -56,7 +56,7 @@ fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
         progress.count(count, "steps");
         let update = update?;
         let tally = &mut tallies[update.listing];
-        tally.anomalies.follow(&update, recording.listings()[update.listing].tick);
+        tally.anomalies.follow(&update, recording.listings()[update.listing].tick_at(update.time));
         tally.add(&update);
         Ok(())
     });
@@ -71,7 +71,8 @@ fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
 }
 
 fn describe(listing: &Listing, out: &mut dyn Write) -> io::Result<()> {
-    let Listing { symbol, venue, market, base, quote, tick, lot, multiplier, .. } = listing;
+    let Listing { symbol, venue, market, base, quote, lot, multiplier, .. } = listing;
+    let tick = listing.tick_at(Stamp(0));
     writeln!(out, "\n{}", Escaped(&format!("{symbol} ({base}/{quote}), {venue} {market}")))?;
     let book = match listing.detail {
         Detail::Levels => "recorded, level by level",
@@ -79,6 +80,9 @@ fn describe(listing: &Listing, out: &mut dyn Write) -> io::Result<()> {
         Detail::Synthetic | Detail::Trades => "synthetic: generated around the recorded prices",
     };
     writeln!(out, "  book    {book}\n  sizes   tick {tick}, lot {lot}")?;
+    for (from, tick) in listing.ticks.iter().skip(1).take(DATA_GAPS_SHOWN_MAX) {
+        writeln!(out, "          tick {tick} from {}", shown(from.0))?;
+    }
     if *multiplier > 1 {
         writeln!(out, "  units   one unit here is {multiplier} of the venue's")?;
     }
@@ -185,6 +189,7 @@ impl Tally {
             | Change::Volume { .. }
             | Change::Waypoint { .. }
             | Change::Depth { .. }
+            | Change::Tick { .. }
             | Change::FundingRate { .. } => {}
             Change::Level { .. } | Change::Add { .. } | Change::Reduce { .. } => self.changes += 1,
         }

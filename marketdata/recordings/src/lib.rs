@@ -35,6 +35,7 @@ mod part;
 mod path;
 mod recording;
 mod symbol;
+mod ticks;
 mod time;
 
 pub use anomalies::{Anomalies, Jump};
@@ -48,6 +49,7 @@ pub use merge::MergedUpdates;
 pub use path::{STEPS, step_time};
 pub use recording::Recording;
 pub use symbol::Options;
+pub use ticks::tick_warnings;
 
 #[cfg(test)]
 mod tests;

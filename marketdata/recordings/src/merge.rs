@@ -9,6 +9,7 @@ use protocol::Stamp;
 
 use crate::book::{Book, snapshots};
 use crate::part::UpdateIterator;
+use crate::ticks::TickChanges;
 use crate::time::shown;
 
 /// The updates of a [`Recording`](crate::Recording). Times never decrease, and an error is the last item.
@@ -23,6 +24,7 @@ pub struct MergedUpdates {
     suppliers: Vec<Vec<usize>>,
     ready: VecDeque<MarketUpdate>,
     time: Stamp,
+    pub(crate) tick_changes: Option<TickChanges>,
 }
 
 /// The read state of one part.
@@ -43,6 +45,7 @@ impl MergedUpdates {
             suppliers: vec![Vec::new(); listings],
             ready: VecDeque::new(),
             time: Stamp(0),
+            tick_changes: None,
         }
     }
 
@@ -146,9 +149,11 @@ impl Iterator for MergedUpdates {
     type Item = Result<MarketUpdate>;
 
     fn next(&mut self) -> Option<Result<MarketUpdate>> {
-        let next = self.ready.pop_front().map(Ok).or_else(|| self.merge().transpose());
-        if let Some(Err(_)) = next {
-            *self = MergedUpdates::new(Vec::new(), 0);
+        let mut next = self.ready.pop_front().map(Ok).or_else(|| self.merge().transpose());
+        match (&mut next, &mut self.tick_changes) {
+            (Some(Err(_)), _) => *self = MergedUpdates::new(Vec::new(), 0),
+            (Some(Ok(update)), Some(tick_changes)) => tick_changes.add_to(update),
+            _ => {}
         }
         next
     }

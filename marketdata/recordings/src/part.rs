@@ -32,6 +32,11 @@ pub(crate) trait Part: Send + Sync {
         None
     }
 
+    /// Whether each listing is known to have one tick, which saves a pass over long files of trades.
+    fn has_constant_ticks(&self) -> bool {
+        false
+    }
+
     /// Returns the updates. Of those before `from`, only enough to rebuild the books at that time are needed.
     fn updates(self: Arc<Self>, from: u64) -> Result<UpdateIterator>;
 }

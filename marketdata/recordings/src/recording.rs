@@ -7,9 +7,11 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::escaped::Escaped;
+use cli_support::progress::Progress;
 use feed::update::{Detail, Listing, MarketUpdate};
 use generator::PricePath;
 use protocol::Stamp;
+use protocol::synthetic::BookShape;
 
 use crate::archives::Archives;
 use crate::captured::CaptureFiles;
@@ -25,6 +27,7 @@ use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, UpdateIterator};
 use crate::path::{Expanded, with_depth};
 use crate::symbol::{Options, assets, is_same, multiplier_in};
+use crate::ticks::{TickChanges, TickFinder};
 
 /// The maximum number of symbols that an error message lists.
 const NAMED_MAX: usize = 20;
@@ -35,6 +38,7 @@ pub struct Recording {
     listings: Vec<Listing>,
     start: Stamp,
     seed: u64,
+    shape: BookShape,
     /// A listing has generated levels in one part, and only trades or candles in another.
     has_mixed_books: bool,
     /// `None` unless mark prices and funding rates are played.
@@ -63,16 +67,17 @@ impl Recording {
         listings: Vec<Listing>,
         paths: Vec<PricePath>,
         span: Range<Stamp>,
+        shape: BookShape,
     ) -> Recording {
-        let caveat = "The prices are generated and cannot be predicted, so a profit says nothing about a real market.";
         Recording {
             listings: listings.clone(),
             start: span.start,
             seed: 0,
+            shape,
             has_mixed_books: false,
             contracts: None,
             warnings: Vec::new(),
-            caveats: vec![caveat.to_owned()],
+            caveats: caveats::of(&listings, std::iter::empty()),
             parts: vec![NamedPart {
                 name: "generated prices".to_owned(),
                 listing_indices: (0..listings.len()).map(Some).collect(),
@@ -115,8 +120,10 @@ impl Recording {
 
     /// Returns the updates from a time on, starting with snapshots of the books that are valid then. Only the
     /// compact format can seek without reading all earlier data. Fails if there is damage on the way.
+    ///
+    /// What is generated, such as the path inside a candle, does not depend on the data before that time.
     pub fn updates(&self, from: Stamp) -> Result<MergedUpdates> {
-        self.merged(from, true)
+        self.played(self.open_parts(from, Some(from))?, from, |_| Ok(()))
     }
 
     /// Like [`Recording::updates`], but first passes all earlier updates to `on_past`. An error of `on_past`
@@ -126,54 +133,75 @@ impl Recording {
         from: Stamp,
         on_past: impl FnMut(&MarketUpdate) -> Result<()>,
     ) -> Result<MergedUpdates> {
-        let mut updates = self.open_parts(self.start, true)?;
+        self.played(self.open_parts(self.start, Some(from))?, from, on_past)
+    }
+
+    fn played(
+        &self,
+        mut updates: MergedUpdates,
+        from: Stamp,
+        on_past: impl FnMut(&MarketUpdate) -> Result<()>,
+    ) -> Result<MergedUpdates> {
         updates.skip_to(from, on_past)?;
+        updates.tick_changes = TickChanges::of(&self.listings);
         Ok(updates)
     }
 
     /// Returns all updates, with candles as they were recorded if the kinds of book allow that.
     pub fn recorded_updates(&self) -> Result<MergedUpdates> {
-        self.merged(self.start, self.has_mixed_books)
-    }
-
-    fn merged(&self, from: Stamp, expands: bool) -> Result<MergedUpdates> {
-        let mut updates = self.open_parts(from, expands)?;
-        updates.skip_to(from, |_| Ok(()))?;
+        let mut updates =
+            self.open_parts(self.start, self.has_mixed_books.then_some(self.start))?;
+        updates.skip_to(self.start, |_| Ok(()))?;
         Ok(updates)
     }
 
-    /// The result may begin earlier than `from`.
-    fn open_parts(&self, from: Stamp, expands: bool) -> Result<MergedUpdates> {
+    /// The result may begin earlier than `from`. Without `played_from`, candles stay as they were recorded.
+    fn open_parts(&self, from: Stamp, played_from: Option<Stamp>) -> Result<MergedUpdates> {
         let count = self.listings.len();
         // The funding rate at a time depends on earlier data, so no part can seek.
         let from = if self.contracts.is_some() { Stamp(0) } else { from };
         let mut updates: UpdateIterator =
-            Box::new(MergedUpdates::new(self.lanes(from, expands)?, count));
+            Box::new(MergedUpdates::new(self.lanes(from, played_from)?, count));
         updates = Box::new(WithGaps::new(updates, &self.listings));
-        if expands && self.listings.iter().any(|it| it.candle_ns > 0) {
-            updates = Box::new(Expanded::new(updates, &self.listings, self.seed));
+        if let Some(played_from) = played_from
+            && self.listings.iter().any(|it| it.candle_ns > 0)
+        {
+            updates = Box::new(Expanded::new(updates, &self.listings, self.seed, played_from));
         }
         let mut lanes = vec![Lane::of_all(updates, count)];
         let Some(contracts) = &self.contracts else { return Ok(MergedUpdates::new(lanes, count)) };
         lanes.extend(contracts.updates().into_iter().map(|it| Lane::of_all(it, count)));
         let span = (self.start, self.end().unwrap_or(Stamp::NEVER));
         let mut updates = contracts::within(MergedUpdates::new(lanes, count), span);
-        if expands {
-            updates = Box::new(MarkPaths::new(updates, &self.listings, self.seed));
+        if let Some(played_from) = played_from {
+            updates = Box::new(MarkPaths::new(updates, &self.listings, self.seed, played_from));
         }
         Ok(MergedUpdates::new(vec![Lane::of_all(updates, count)], count))
     }
 
-    fn lanes(&self, from: Stamp, expands: bool) -> Result<Vec<Lane>> {
+    fn lanes(&self, from: Stamp, played_from: Option<Stamp>) -> Result<Vec<Lane>> {
         let is_futures = self.contracts.is_some();
         let lanes = self.parts.iter().map(|it| {
             let listings = it.part.listings();
-            // The path inside a candle and the depth of the book depend on all earlier data.
-            let flow: UpdateIterator =
-                match expands && listings.iter().any(|it| it.detail == Detail::Trades) {
-                    true => with_depth(Arc::clone(&it.part).updates(0)?, listings),
-                    false => Arc::clone(&it.part).updates(from.0)?,
-                };
+            let has_trades = listings.iter().any(|listing| listing.detail == Detail::Trades);
+            // No part can seek to the candle that is open at a time.
+            let flow: UpdateIterator = match played_from.filter(|_| has_trades) {
+                Some(played_from) => {
+                    let with_ticks =
+                        listings.iter().zip(&it.listing_indices).map(|(own, index)| Listing {
+                            ticks: index
+                                .map_or(Vec::new(), |index| self.listings[index].ticks.clone()),
+                            ..own.clone()
+                        });
+                    with_depth(
+                        Arc::clone(&it.part).updates(0)?,
+                        with_ticks,
+                        self.shape,
+                        played_from,
+                    )
+                }
+                None => Arc::clone(&it.part).updates(from.0)?,
+            };
             let is_played = move |it: &Result<MarketUpdate>| {
                 is_futures || !it.as_ref().is_ok_and(MarketUpdate::is_of_contract)
             };
@@ -235,6 +263,7 @@ impl Recording {
             listings: Vec::new(),
             start: Stamp(0),
             seed: options.seed,
+            shape: options.shape,
             has_mixed_books: false,
             contracts: None,
             warnings: Vec::new(),
@@ -272,10 +301,33 @@ impl Recording {
                 named(paths)
             )
         })?;
+        recording.find_ticks()?;
         recording.caveats =
             caveats::of(&recording.listings, recording.recorded_updates()?.flatten());
         let contracts = options.is_futures.then(|| Arc::new(contracts));
         Ok(Recording { start: first?.time, contracts, ..recording })
+    }
+
+    /// Sets the ticks of the listings that have only trades or candles. A recorded book keeps its finest tick.
+    fn find_ticks(&mut self) -> Result<()> {
+        let is_constant = matches!(self.parts.as_slice(), [only] if only.part.has_constant_ticks());
+        let new_finder = if is_constant { TickFinder::with_one_tick } else { TickFinder::new };
+        let finder =
+            |listing: &Listing| (listing.detail == Detail::Trades).then(|| new_finder(listing));
+        let mut finders = Vec::from_iter(self.listings.iter().map(finder));
+        if !is_constant && finders.iter().any(Option::is_some) {
+            let mut progress = Progress::new("finding the ticks", true);
+            // Damage ends this where it will end the replay.
+            let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());
+            for (update, count) in updates.flatten().zip(1..) {
+                progress.count(count, "steps");
+                finders[update.listing].iter_mut().for_each(|finder| finder.follow(&update));
+            }
+        }
+        for (listing, finder) in self.listings.iter_mut().zip(finders) {
+            listing.ticks = finder.map_or(Vec::new(), |finder| finder.finish(listing));
+        }
+        Ok(())
     }
 
     /// Returns the index of a listing if it is selected. All days of one symbol share it. `indices` has

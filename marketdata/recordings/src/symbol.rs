@@ -131,7 +131,7 @@ fn split_word(word: &str) -> Option<(String, String)> {
     Some((word.strip_suffix(&quote)?.to_owned(), quote))
 }
 
-fn is_quote(word: &str) -> bool {
+pub(crate) fn is_quote(word: &str) -> bool {
     split_symbol(&format!("XX{word}")).is_some_and(|(_, quote)| quote == word)
 }
 

@@ -42,8 +42,11 @@ fn current_step() -> u64 {
 
 impl MirrorCheck {
     pub(super) fn start(own_nodes: u8) -> Result<MirrorCheck> {
-        let options =
-            |node: u8| ServerOptions { delay: DELAY_STEP * node.into(), has_candles: false };
+        let options = |node: u8| ServerOptions {
+            delay: DELAY_STEP * node.into(),
+            has_candles: false,
+            followed: None,
+        };
         let venues = (0..own_nodes).map(|node| MockVenue::start(options(node)));
         let venues = venues.collect::<Result<_, _>>().context("cannot start a mock venue")?;
         Ok(MirrorCheck {

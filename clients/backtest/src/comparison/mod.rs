@@ -16,9 +16,10 @@ use crate::json;
 use crate::outcome::Outcome;
 
 const RUNS_MAX: usize = 10_000;
-/// The beginnings of the variables that the backtest sets or reads itself.
-const OWN_VARIABLES: [&str; 5] = ["BASE_", "KEY_", "SECRET_", "OUTCRY_", "BACKTEST_"];
-const OWN_NAMES: [&str; 5] = ["SYMBOL", "FUTURES_SYMBOL", "REF_PRICE", "ADMIN_TOKEN", "BOT_DIR"];
+/// The beginnings of the variables that the backtest sets or reads itself, and its other variables.
+const OWN_VARIABLES: [&str; 3] = ["BASE_HTTP", "BASE_WS", "OUTCRY_"];
+const OWN_NAMES: &str = "SYMBOL FUTURES_SYMBOL REF_PRICE ADMIN_TOKEN BOT_DIR BACKTEST_DATA \
+    KEY_A KEY_B KEY_ED PEM_ED SECRET_A SECRET_B SECRET_FILE_A";
 
 /// One `--vary`: an environment variable of the bot, and its values.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,7 +39,9 @@ impl FromStr for Variable {
         if !is_word || !name.starts_with(|first: char| !first.is_ascii_digit()) {
             return Err("the name must be that of an environment variable, as in FAST=5,10,20");
         }
-        if OWN_NAMES.contains(&name) || OWN_VARIABLES.iter().any(|own| name.starts_with(own)) {
+        if OWN_NAMES.split_whitespace().any(|own| own == name)
+            || OWN_VARIABLES.iter().any(|own| name.starts_with(own))
+        {
             return Err("the backtest uses this variable itself: choose another name");
         }
         let values = Vec::from_iter(values.split(',').map(|value| value.trim().to_owned()));

@@ -7,6 +7,7 @@
 mod cursor;
 mod levels;
 mod orders;
+mod overlap;
 mod plan;
 mod player;
 mod scale;
@@ -32,6 +33,10 @@ impl Part for Archives {
 
     fn end(&self) -> Option<u64> {
         self.markets.iter().filter_map(|it| it.survey.total_span()).map(|(_, last)| last).max()
+    }
+
+    fn has_constant_ticks(&self) -> bool {
+        self.markets.iter().all(|market| market.survey.has_constant_tick())
     }
 
     fn updates(self: Arc<Self>, _: u64) -> Result<UpdateIterator> {

@@ -9,6 +9,7 @@ use cli_support::escaped::Escaped;
 use feed::update::{Detail, Listing};
 use protocol::{Amount, MINUTE_NS, Price, Quantity};
 
+use super::overlap::have_other_closes;
 use super::scale::Scale;
 use super::source::{Scan, Source};
 use super::survey::{Span, Survey};
@@ -163,19 +164,28 @@ impl Archives {
             let hidden =
                 self.markets[listing].add(survey, source.format.coarseness(), self.tracks.len());
             for better in &hidden {
-                let Some(other) = self.tracks.get(better.track).map(|it| &it.source.input) else {
+                let Some(other) = self.tracks.get(better.track).map(|it| &it.source) else {
                     continue;
                 };
                 // Between equally detailed files, the choice would be arbitrary.
-                let differs = better.contradicts(survey);
+                let is_as_detailed = better.coarseness == source.format.coarseness();
+                let differs = better.contradicts(survey)
+                    || is_as_detailed
+                        && !noted.contains(&better.track)
+                        && have_other_closes([&source, other], &name.symbol, &self.options);
+                let other = &other.input;
                 ensure!(
-                    !differs || better.coarseness != source.format.coarseness(),
+                    !differs || !is_as_detailed,
                     "{input} and {other} are both read as {}, but have different prices for the same time: \
-                     begin each file's name with its symbol, or name only one of them",
+                     begin each file's name with its symbol, add `spot` or `futures` to it, or name only one of them",
                     Escaped(&name.symbol)
                 );
                 if !noted.contains(&better.track) {
-                    let what = if differs { "very different prices" } else { "the same data" };
+                    let what = match (differs, is_as_detailed) {
+                        (true, _) => "very different prices",
+                        (false, true) => "the same data",
+                        (false, false) => "more detailed data",
+                    };
                     let when = span(better.span.0, better.span.1);
                     findings
                         .notes
@@ -194,10 +204,17 @@ impl Archives {
         let find = |is_meant: &dyn Fn(&Name) -> bool| {
             known.iter().copied().find(|at| is_meant(&self.markets[*at].name))
         };
+        // A file that does not show its venue continues another of its symbol, unless it names the other market.
+        let continues =
+            |known: &Name| (known.venue == UNKNOWN_VENUE) != (name.venue == UNKNOWN_VENUE);
+        let is_open = |own: &Name| own.venue == UNKNOWN_VENUE && own.is_market_guessed;
+        let is_guessed_at_venue = name.is_market_guessed && name.venue != UNKNOWN_VENUE;
         let found = find(&|it| (&it.venue, &it.market) == (&name.venue, &name.market))
-            .or_else(|| find(&|it| it.venue == name.venue && name.is_market_guessed))
-            // A file that does not show its venue continues any other of its symbol.
-            .or_else(|| find(&|it| (it.venue == UNKNOWN_VENUE) != (name.venue == UNKNOWN_VENUE)));
+            .or_else(|| find(&|it| it.venue == name.venue && is_guessed_at_venue))
+            .or_else(|| {
+                find(&|it| continues(it) && (it.market == "spot") == (name.market == "spot"))
+            })
+            .or_else(|| find(&|it| continues(it) && (is_open(it) || is_open(name))));
         if let Some(at) = found {
             if self.markets[at].name.venue == UNKNOWN_VENUE && name.venue != UNKNOWN_VENUE {
                 self.markets[at].name = name.clone();
@@ -298,6 +315,7 @@ impl Market {
                 }
                 _ => Detail::Trades,
             },
+            ticks: Vec::new(),
             candle_ns: self.survey.candle_ns,
             exchange_info: None,
             contract: Default::default(),

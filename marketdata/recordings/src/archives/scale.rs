@@ -5,15 +5,13 @@ use anyhow::{Result, bail, ensure};
 use feed::update::VOLUME_MAX;
 use protocol::{Amount, Price, Quantity, SCALE};
 
-use super::survey::Survey;
+use super::survey::{NUMBERS_MIN, Survey};
 use crate::formats::number::{ONE, divisor};
 use crate::formats::row::Event;
 use crate::path::split;
 
 /// The number of the venue's fixed-point units in one of ours, with a multiplier of 1.
 const FINER: u128 = ONE / SCALE as u128;
-/// With this many prices or quantities, a common divisor is no coincidence, so it is the venue's tick or lot.
-const NUMBERS_MIN: u64 = 1_000;
 /// The largest tick and lot if the data does not show the venue's.
 const GUESSED_TICK_MAX: u128 = ONE / 100;
 const GUESSED_LOT_MAX: u128 = ONE / 100_000;

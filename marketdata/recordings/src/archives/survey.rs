@@ -15,6 +15,10 @@ pub(super) type Span = (u64, u64);
 const TRADE_PAUSE_MAX_NS: u64 = 3_600_000 * MILLISECOND_NS;
 /// Further holes of a symbol in one file count as covered by it.
 const HOLES_MAX: usize = 100_000;
+/// This many changes of the price in a row on a coarser tick suggest that the tick changes.
+const ROUND_PRICES_MIN: u64 = 10;
+/// With this many prices or quantities, a common divisor is no coincidence, so it is the venue's tick or lot.
+pub(super) const NUMBERS_MIN: u64 = 1_000;
 
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct NumberStats {
@@ -47,6 +51,9 @@ pub(super) struct Survey {
     /// The lowest and the highest price of its trades or candles.
     pub(super) traded: Option<(u128, u128)>,
     pub(super) prices: NumberStats,
+    /// The price of the last trade, and how many changes of it in a row were on a coarser tick than `prices` has.
+    round_prices: (u128, u64),
+    may_change_tick: bool,
     pub(super) quantities: NumberStats,
     /// The largest quantity in a book, which cannot be split like that of a trade.
     pub(super) book_quantity_max: u128,
@@ -68,6 +75,7 @@ impl Survey {
     pub(super) fn add(&mut self, row: &Row) {
         match row.event {
             Event::Trade { price: price @ 1.., .. } => {
+                self.check_tick(price);
                 self.trade(row.time, (price, price), TRADE_PAUSE_MAX_NS)
             }
             Event::Candle { prices: [_, high, low, _], .. } => {
@@ -129,6 +137,8 @@ impl Survey {
         for topic in Topic::ALL {
             other.span(topic).into_iter().for_each(|span| self.cover(topic, span));
         }
+        let has_other_tick = self.prices.count > 0 && self.prices.divisor != other.prices.divisor;
+        self.may_change_tick |= other.may_change_tick || has_other_tick;
         self.prices.join(&other.prices);
         self.quantities.join(&other.quantities);
         self.book_quantity_max = self.book_quantity_max.max(other.book_quantity_max);
@@ -147,6 +157,23 @@ impl Survey {
 
     pub(super) fn total_span(&self) -> Option<Span> {
         self.spans.into_iter().flatten().reduce(both)
+    }
+
+    /// Whether many trades show one tick throughout.
+    pub(super) fn has_constant_tick(&self) -> bool {
+        self.candle_ns == 0 && self.prices.count >= NUMBERS_MIN && !self.may_change_tick
+    }
+
+    fn check_tick(&mut self, price: u128) {
+        let (last, in_a_row) = self.round_prices;
+        let tick = self.prices.divisor;
+        if price != last && tick > 0 {
+            let rest = price % tick.saturating_mul(10);
+            let in_a_row = if rest == 0 { in_a_row + 1 } else { 0 };
+            let gets_finer = self.prices.count > 3 * ROUND_PRICES_MIN && !rest.is_multiple_of(tick);
+            self.may_change_tick |= gets_finer || in_a_row >= ROUND_PRICES_MIN;
+            self.round_prices = (price, in_a_row);
+        }
     }
 
     fn trade(&mut self, time: u64, prices: (u128, u128), pause_max: u64) {

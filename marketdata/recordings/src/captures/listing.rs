@@ -82,6 +82,7 @@ impl PriceStats {
             notional_min: Amount::ZERO,
             price: Price(price - price.checked_rem(tick)?),
             detail: Detail::Orders,
+            ticks: Vec::new(),
             candle_ns: 0,
             exchange_info: None,
             contract: Default::default(),

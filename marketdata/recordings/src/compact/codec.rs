@@ -124,7 +124,9 @@ impl Encoder {
                 self.difference(0, time.0);
                 return;
             }
-            Change::Gap | Change::Volume { .. } => unreachable!("they are derived in a replay"),
+            Change::Gap | Change::Tick { .. } | Change::Volume { .. } => {
+                unreachable!("they are derived in a replay")
+            }
             Change::Waypoint { price } => (WAYPOINT, None, Some(price), Quantity::ZERO),
             Change::Depth { quantity } => (DEPTH, None, None, quantity),
             Change::Level { side, price, quantity } => {
@@ -224,6 +226,7 @@ impl Decoder {
             },
             notional_min: Amount(self.number()?),
             exchange_info: Some(self.text()?).filter(|text| !text.is_empty()),
+            ticks: Vec::new(),
             candle_ns: if version > 1 { self.number()? } else { 0 },
             contract: if version > 2 { self.coverage()? } else { ContractCoverage::default() },
         };

@@ -5,14 +5,13 @@ use std::collections::VecDeque;
 use anyhow::{Error, Result, anyhow};
 use cli_support::escaped::Escaped;
 use feed::update::{Candle, Change, Detail, Listing, MarketUpdate};
-use protocol::random::Random;
 use protocol::{MILLISECOND_NS, Price, SECOND_NS, Side, Stamp};
 
 use super::extremes::RecentLags;
 use super::marks::{add_marks, follow_prices, price};
 use crate::book::{Book, ENTRIES_MAX};
 use crate::part::UpdateIterator;
-use crate::path::STEPS;
+use crate::path::{STEPS, random_for, reaches};
 use crate::time::shown;
 
 pub(crate) struct MarkPaths {
@@ -30,11 +29,18 @@ pub(crate) struct MarkPaths {
     lags: Vec<[RecentLags; 2]>,
     /// The book of each listing that has mark candles, until its first trade.
     untraded: Vec<Option<Book>>,
-    random: Random,
+    seed: u64,
+    /// The marks from this time on do not depend on the candles before it.
+    played_from: Stamp,
 }
 
 impl MarkPaths {
-    pub(crate) fn new(recorded: UpdateIterator, listings: &[Listing], seed: u64) -> MarkPaths {
+    pub(crate) fn new(
+        recorded: UpdateIterator,
+        listings: &[Listing],
+        seed: u64,
+        played_from: Stamp,
+    ) -> MarkPaths {
         let book = |it: &Listing| (it.contract.mark_candle_ns > 0).then(Book::default);
         MarkPaths {
             recorded: recorded.fuse(),
@@ -45,7 +51,8 @@ impl MarkPaths {
             marked_until: vec![Stamp(0); listings.len()],
             lags: vec![Default::default(); listings.len()],
             untraded: listings.iter().map(book).collect(),
-            random: Random::lane(seed, 3),
+            seed,
+            played_from,
         }
     }
 
@@ -103,12 +110,17 @@ impl MarkPaths {
         if self.listings[listing].candle_ns > length + SECOND_NS && inside.len() <= STEPS {
             return;
         }
-        self.marked_until[listing] = candle.until;
+        let was_played =
+            std::mem::replace(&mut self.marked_until[listing], candle.until) > self.played_from;
+        if !was_played && reaches(candle, time, self.played_from) {
+            self.lags[listing] = Default::default();
+        }
+        let mut random = random_for(self.seed, 3, &self.listings[listing], time);
         let [open, high, low, close] = candle.prices;
         let mut single = vec![(time, open)];
-        follow_prices(&mut inside, (candle, until), &mut self.lags[listing], &mut self.random);
+        follow_prices(&mut inside, (candle, until), &mut self.lags[listing], &mut random);
         // With hardly any trades, the mark has to reach its extremes by itself.
-        let mut missed = if self.random.chance(1, 2) { vec![low, high] } else { vec![high, low] };
+        let mut missed = if random.chance(1, 2) { vec![low, high] } else { vec![high, low] };
         let is_reached = |price| inside.iter().any(|it| it.changes.contains(&mark(price)));
         missed.retain(|it| ![open, close].contains(it) && !is_reached(*it));
         let third = length / 3 / MILLISECOND_NS * MILLISECOND_NS;

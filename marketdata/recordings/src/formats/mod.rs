@@ -9,6 +9,7 @@ mod container;
 mod delimited;
 mod events;
 mod feather;
+mod file_market;
 mod guard;
 mod header;
 mod hftbacktest;
@@ -123,6 +124,7 @@ impl Format {
         let in_header = columns.and_then(|it| it.symbol.clone());
         let found = in_header
             .or_else(|| in_partition(&input.path))
+            .or_else(|| file_market::TradingViewName::of(input).map(|name| name.symbol))
             .or_else(|| input.names().find_map(in_name))
             .or_else(|| in_folders(&input.path));
         // Any word may look like a ticker, so only tables of unknown origin are named by one.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 
 use super::columns::Columns;
+use super::file_market::{TradingViewName, is_of_futures};
 use super::layout::{Column, Layout, Publisher};
 use super::row::{Name, UNKNOWN_VENUE};
 use super::table::Table;
@@ -32,20 +33,28 @@ impl Names {
         symbol: Option<String>,
         options: &Options,
     ) -> Names {
-        let is_futures = input.names().any(|name| name.contains("-futures."));
-        let (venue, market) = match columns.publisher {
-            Publisher::Binance => {
-                ("binance", binance_market(columns, symbol.as_deref().unwrap_or_default()))
+        let is_futures = is_of_futures(input);
+        let is_guessed = is_futures.is_none();
+        let of_tradingview = TradingViewName::of(input);
+        let (venue, market, is_market_guessed) = match (columns.publisher, &of_tradingview) {
+            (Publisher::Binance, _) => {
+                let market =
+                    binance_market(columns, symbol.as_deref().unwrap_or_default(), is_futures);
+                ("binance", market, is_guessed && columns.layout == Layout::Candles)
             }
-            Publisher::Databento => ("databento", "dbn"),
-            _ => (UNKNOWN_VENUE, if is_futures { "futures" } else { "spot" }),
+            (Publisher::Databento, _) => ("databento", "dbn", false),
+            (_, Some(name)) => (name.venue.as_str(), name.market(), false),
+            _ => (
+                UNKNOWN_VENUE,
+                if is_futures == Some(true) { "futures" } else { "spot" },
+                is_guessed,
+            ),
         };
         let common = Name {
             venue: venue.into(),
             market: market.into(),
             symbol: symbol.clone().unwrap_or_default(),
-            is_market_guessed: (columns.publisher, columns.layout)
-                == (Publisher::Binance, Layout::Candles),
+            is_market_guessed,
         };
         let all = symbol.map(|_| common.clone()).into_iter().collect();
         Names { all, options: options.clone(), common, indices: BTreeMap::new(), key: Vec::new() }
@@ -87,6 +96,7 @@ impl Names {
             let exchange = table.read(Column::Exchange, word)?.to_lowercase();
             let (venue, market) = tardis_market(&exchange);
             (name.venue, name.market) = (venue.into(), market.into());
+            name.is_market_guessed = false;
         }
         Ok(name)
     }
@@ -105,13 +115,13 @@ fn word(cell: &[u8]) -> Result<String> {
     text.map(str::to_owned).with_context(|| format!("not 1 to {NAME_BYTES_MAX} bytes of UTF-8"))
 }
 
-fn binance_market(columns: &Columns, symbol: &str) -> &'static str {
+fn binance_market(columns: &Columns, symbol: &str, is_futures: Option<bool>) -> &'static str {
     let is_delivered_in_coin =
         symbol.split_once("USD_").is_some_and(|it| it.1 == "PERP" || it.1.starts_with('2'));
     match columns.layout {
         _ if is_delivered_in_coin => "coinm",
         Layout::Trades | Layout::AggregateTrades if columns.has_best_match => "spot",
-        Layout::Candles if !columns.has_header => "spot",
+        Layout::Candles if !is_futures.unwrap_or(columns.has_header) => "spot",
         _ => "usdm",
     }
 }

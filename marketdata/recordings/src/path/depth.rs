@@ -1,7 +1,8 @@
 //! The depth of the books that the engine computes, which follows the recent volume.
 
 use feed::update::{Change, Detail, Listing, MarketUpdate};
-use protocol::{MILLISECOND_NS, Price, Quantity, SCALE};
+use protocol::synthetic::BookShape;
+use protocol::{MILLISECOND_NS, Price, Quantity, SCALE, Stamp};
 
 use super::statistics::Average;
 use crate::part::UpdateIterator;
@@ -16,18 +17,36 @@ const DEPTH_VALUE: u128 = 100_000;
 const CANDLES: u128 = 32;
 const TRADES: u128 = 256;
 
-#[derive(Default)]
 struct BookDepth {
+    listing: Listing,
+    shape: BookShape,
+    /// The earlier volume is forgotten at this time. `NEVER` once that has happened.
+    played_from: Stamp,
+    has_snapshot: bool,
     volume: Average,
-    /// `None` before the first update.
+    /// `None` before the first update, and before the first that is played.
     depth: Option<Quantity>,
     price: Price,
 }
 
 /// Adds the depth to the updates of the listings that have only trades or candles.
-pub(crate) fn with_depth(updates: UpdateIterator, listings: &[Listing]) -> UpdateIterator {
-    let depth_of = |it: &Listing| (it.detail == Detail::Trades).then(BookDepth::default);
-    let mut books = Vec::from_iter(listings.iter().map(depth_of));
+pub(crate) fn with_depth(
+    updates: UpdateIterator,
+    listings: impl Iterator<Item = Listing>,
+    shape: BookShape,
+    played_from: Stamp,
+) -> UpdateIterator {
+    let mut books = Vec::from_iter(listings.map(|listing| {
+        (listing.detail == Detail::Trades).then(|| BookDepth {
+            listing,
+            shape,
+            played_from,
+            has_snapshot: false,
+            volume: Average::default(),
+            depth: None,
+            price: Price::ZERO,
+        })
+    }));
     Box::new(updates.map(move |update| {
         let mut update = update?;
         if let Some(book) = books[update.listing].as_mut().filter(|_| !update.is_of_contract()) {
@@ -39,6 +58,15 @@ pub(crate) fn with_depth(updates: UpdateIterator, listings: &[Listing]) -> Updat
 
 impl BookDepth {
     fn follow(&mut self, update: &mut MarketUpdate) {
+        let is_played = match update.changes.last() {
+            Some(Change::Candle(candle)) => super::reaches(candle, update.time, self.played_from),
+            _ => update.time >= self.played_from,
+        };
+        if is_played {
+            self.played_from = Stamp::NEVER;
+            self.volume = Average::default();
+            self.depth = None;
+        }
         let mut of_candle = None;
         for change in &update.changes {
             match change {
@@ -71,6 +99,7 @@ impl BookDepth {
             0 => DEPTH_VALUE * u128::from(SCALE).pow(2) / u128::from(self.price.0.max(1)),
             mean => mean,
         };
+        let depth = self.shape.depth_for_tick(depth, self.price, self.listing.tick_at(update.time));
         let depth = u64::try_from(depth).unwrap_or(u64::MAX).clamp(1, Quantity::MAX.0);
         if self.depth.is_some_and(|it| it.0.abs_diff(depth) <= it.0 / 8) {
             return;
@@ -78,7 +107,8 @@ impl BookDepth {
         let last_place = 10u64.pow(depth.ilog10().saturating_sub(1));
         let quantity = Quantity(depth / last_place * last_place);
         update.changes.insert(0, Change::Depth { quantity });
-        if self.depth.replace(quantity).is_none() {
+        self.depth = Some(quantity);
+        if !std::mem::replace(&mut self.has_snapshot, true) {
             update.changes.insert(0, Change::Snapshot);
         }
     }

@@ -16,6 +16,8 @@ pub(crate) struct Expanded {
     listings: Vec<Listing>,
     states: Vec<ListingState>,
     paths: CandlePaths,
+    /// The paths from this time on do not depend on the candles before it.
+    played_from: Stamp,
     /// The time of the last recorded update, and the candles that open then, with their listings.
     time: Stamp,
     opening: Vec<(usize, Candle)>,
@@ -31,15 +33,22 @@ struct ListingState {
     queued: VecDeque<MarketUpdate>,
     /// The last close, if nothing has followed that candle.
     close: Option<Price>,
+    is_played: bool,
 }
 
 impl Expanded {
-    pub(crate) fn new(recorded: UpdateIterator, listings: &[Listing], seed: u64) -> Expanded {
+    pub(crate) fn new(
+        recorded: UpdateIterator,
+        listings: &[Listing],
+        seed: u64,
+        played_from: Stamp,
+    ) -> Expanded {
         Expanded {
             recorded: recorded.fuse().peekable(),
             listings: listings.to_vec(),
             states: listings.iter().map(|_| ListingState::default()).collect(),
             paths: CandlePaths::new(seed),
+            played_from,
             time: Stamp(0),
             opening: Vec::new(),
             due: BinaryHeap::new(),
@@ -64,6 +73,14 @@ impl Expanded {
 
     fn expand_opening(&mut self) {
         let mut opening = std::mem::take(&mut self.opening);
+        for (listing, candle) in &opening {
+            let state = &mut self.states[*listing];
+            let is_played = super::reaches(candle, self.time, self.played_from);
+            if is_played && !std::mem::replace(&mut state.is_played, true) {
+                state.close = None;
+                self.paths.restart(*listing);
+            }
+        }
         // Files write the close time of the same period in different ways.
         opening.sort_by_key(|it| it.1.until);
         for period in opening.chunk_by(|one, next| next.1.until.0 - one.1.until.0 <= SECOND_NS) {

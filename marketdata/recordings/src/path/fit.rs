@@ -4,6 +4,7 @@ use feed::update::Candle;
 use protocol::Price;
 
 use super::walk::{POINTS, Shape, Walk};
+use crate::formats::number::divisor;
 
 /// A candle's prices as numbers of ticks.
 pub(super) struct Ticks {
@@ -15,9 +16,17 @@ pub(super) struct Ticks {
 }
 
 impl Ticks {
-    /// A high or low that does not enclose the other prices is widened.
+    /// A high or low that does not enclose the other prices is widened. A candle with a price between two ticks gets a
+    /// finer one.
     pub(super) fn of(candle: &Candle, Price(tick): Price) -> Ticks {
-        let tick = tick.max(1);
+        let finer = |tick: u64, price: &Price| {
+            if price.0.is_multiple_of(tick) {
+                tick
+            } else {
+                divisor(tick.into(), price.0.into()) as u64
+            }
+        };
+        let tick = candle.prices.iter().fold(tick.max(1), finer);
         let all @ [open, _, _, close] = candle.prices.map(|price| (price.0 / tick).max(1));
         let (low, high) =
             all.iter().fold((open, open), |(low, high), it| (low.min(*it), high.max(*it)));
@@ -34,6 +43,14 @@ impl Ticks {
                 Shape { body: open - close, beyond_close: close - low, beyond_open: high - open }
             }
         }
+    }
+
+    /// The shape in units of the price, which stay the same when the tick changes.
+    pub(super) fn prices_shape(&self) -> Shape {
+        let Shape { body, beyond_close, beyond_open } = self.shape();
+        let [body, beyond_close, beyond_open] =
+            [body, beyond_close, beyond_open].map(|size| size * self.tick);
+        Shape { body, beyond_close, beyond_open }
     }
 
     /// Returns the walk's points as prices. The body and each wick are stretched separately.

@@ -1,7 +1,6 @@
 //! Random walks sorted by their shape, so that one with nearly a given shape is found at once.
 
-use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use protocol::random::Random;
 
@@ -15,21 +14,17 @@ const WALKS_PER_GROUP: usize = 3;
 /// New walks replace the used ones, so that a bot cannot learn them.
 const NEW_WALKS_PER_PICK: usize = 2;
 
-/// A library for each roughness, made when it is first needed.
-pub(super) struct Libraries {
-    seed: u64,
-    by_roughness: HashMap<Roughness, Library>,
-}
-
+/// The walks of one roughness. Each listing has a copy, so its numbers are small.
 #[derive(Clone)]
-struct Library {
+pub(super) struct Library {
+    roughness: Roughness,
     mean_range: u64,
     /// For each of the three sizes: the size at which each group begins.
-    bounds: [Vec<u64>; 3],
+    bounds: Arc<[Vec<u64>; 3]>,
     /// The seeds of the walks, by group.
-    seeds: Vec<u64>,
+    seeds: Vec<u32>,
     /// For each group: the number of its first walks that have not been used.
-    unused: Vec<usize>,
+    unused: Vec<u8>,
 }
 
 fn sizes(shape: Shape) -> [u64; 3] {
@@ -38,30 +33,36 @@ fn sizes(shape: Shape) -> [u64; 3] {
     [share(shape.body, shape.range()), share(shape.beyond_close, wicks), shape.range()]
 }
 
-impl Libraries {
-    pub(super) fn new(seed: u64) -> Libraries {
-        Libraries { seed, by_roughness: HashMap::new() }
+fn new_seed(random: &mut Random) -> u32 {
+    random.number() as u32
+}
+
+impl Library {
+    /// Returns the library that a listing keeps, or an unused one if its roughness has changed.
+    pub(super) fn for_roughness(
+        kept: &mut Option<Library>,
+        seed: u64,
+        roughness: Roughness,
+    ) -> &mut Library {
+        kept.take_if(|library| library.roughness != roughness);
+        kept.get_or_insert_with(|| Library::cached(seed, roughness))
     }
 
     /// Returns the seed of a walk that has about this shape.
     pub(super) fn pick(&mut self, shape: Shape, estimate: &Estimate, random: &mut Random) -> u64 {
-        let roughness = estimate.roughness;
-        let new = || Library::cached(self.seed, roughness);
-        let library = self.by_roughness.entry(roughness).or_insert_with(new);
         for _ in 0..NEW_WALKS_PER_PICK {
-            let seed = random.number();
-            let group = library.group(sizes(Walk::new(seed, roughness).shape()).map(Some), random);
-            library.add(group, seed);
+            let seed = new_seed(random);
+            let group =
+                self.group(sizes(Walk::new(seed.into(), self.roughness).shape()).map(Some), random);
+            self.add(group, seed);
         }
         let [body, wick, _] = sizes(shape);
-        let range = (estimate.relative_range * u128::from(library.mean_range) / ONE) as u64;
+        let range = (estimate.relative_range * u128::from(self.mean_range) / ONE) as u64;
         let is_certain = random.chance(estimate.certainty as u64, ONE as u64);
-        let group = library.group([Some(body), Some(wick), is_certain.then_some(range)], random);
-        library.take(group, random)
+        let group = self.group([Some(body), Some(wick), is_certain.then_some(range)], random);
+        self.take(group, random).into()
     }
-}
 
-impl Library {
     /// Returns an unused library. Those of the newest seed are kept, because each loop of a recording needs them.
     fn cached(seed: u64, roughness: Roughness) -> Library {
         static BUILT: Mutex<Vec<(u64, Roughness, Library)>> = Mutex::new(Vec::new());
@@ -76,9 +77,9 @@ impl Library {
 
     fn new(mut random: Random, roughness: Roughness) -> Library {
         let count = GROUPS.iter().product::<usize>() * WALKS_PER_GROUP;
-        let seeds = std::iter::repeat_with(|| random.number()).take(count);
+        let seeds = std::iter::repeat_with(|| new_seed(&mut random)).take(count);
         let mut walks: Vec<_> =
-            seeds.map(|seed| (sizes(Walk::new(seed, roughness).shape()), seed)).collect();
+            seeds.map(|seed| (sizes(Walk::new(seed.into(), roughness).shape()), seed)).collect();
         let mean_range = walks.iter().map(|walk| walk.0[2]).sum::<u64>() / count as u64;
         let mut length = count;
         let bounds = [0, 1, 2].map(|size| {
@@ -95,27 +96,28 @@ impl Library {
         walks.chunks_mut(WALKS_PER_GROUP).for_each(|group| group.sort_unstable_by_key(|it| it.1));
         let seeds = walks.into_iter().map(|walk| walk.1).collect();
         Library {
+            roughness,
             mean_range,
-            bounds,
+            bounds: Arc::new(bounds),
             seeds,
-            unused: vec![WALKS_PER_GROUP; count / WALKS_PER_GROUP],
+            unused: vec![WALKS_PER_GROUP as u8; count / WALKS_PER_GROUP],
         }
     }
 
-    fn add(&mut self, group: usize, seed: u64) {
-        let unused = &mut self.unused[group];
-        if *unused < WALKS_PER_GROUP {
-            self.seeds[group * WALKS_PER_GROUP + *unused] = seed;
-            *unused += 1;
+    fn add(&mut self, group: usize, seed: u32) {
+        let unused = usize::from(self.unused[group]);
+        if unused < WALKS_PER_GROUP {
+            self.seeds[group * WALKS_PER_GROUP + unused] = seed;
+            self.unused[group] += 1;
         }
     }
 
     /// Returns a walk of the group, an unused one if there is any.
-    fn take(&mut self, group: usize, random: &mut Random) -> u64 {
+    fn take(&mut self, group: usize, random: &mut Random) -> u32 {
         let unused = self.unused[group].checked_sub(1);
         self.unused[group] = unused.unwrap_or(0);
-        self.seeds
-            [group * WALKS_PER_GROUP + unused.unwrap_or_else(|| random.place(WALKS_PER_GROUP))]
+        let place = unused.map_or_else(|| random.place(WALKS_PER_GROUP), usize::from);
+        self.seeds[group * WALKS_PER_GROUP + place]
     }
 
     /// Returns the group of these sizes. For an unknown one, any group will do.

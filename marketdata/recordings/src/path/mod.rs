@@ -22,12 +22,13 @@ mod walk;
 use std::collections::{BTreeSet, HashMap};
 
 use feed::update::{Candle, Listing, MarketUpdate};
+use protocol::hash::hash_bytes;
 use protocol::random::Random;
 use protocol::{Price, Side, Stamp};
 
 pub(crate) use depth::with_depth;
 pub(crate) use expanded::Expanded;
-use library::Libraries;
+use library::Library;
 use related::RelatedPaths;
 use statistics::Statistics;
 pub use trades::step_time;
@@ -39,31 +40,43 @@ use walk::Walk;
 /// Converts the candles of any number of listings, each in time order.
 pub(crate) struct CandlePaths {
     seed: u64,
-    /// For the prices, and for the trades. The volumes of a file have no effect on its paths.
-    random: Random,
-    trades_random: Random,
-    libraries: Libraries,
     related: Option<RelatedPaths>,
-    statistics: HashMap<usize, Statistics>,
-    volumes: HashMap<usize, RecentVolumes>,
-    /// The price and the taker's side of each listing's last trade.
-    last_trades: HashMap<usize, (Price, Side)>,
+    symbols: HashMap<usize, SymbolPaths>,
+}
+
+/// What the paths of one listing depend on. Listings share none of it, so a further symbol changes only the paths of
+/// those that move with it.
+#[derive(Default)]
+struct SymbolPaths {
+    library: Option<Library>,
+    statistics: Statistics,
+    volumes: RecentVolumes,
+    /// The price and the taker's side of the last trade.
+    last_trade: Option<(Price, Side)>,
+}
+
+/// Whether a candle that opens at this time is still open at `from`, or begins later. Some files give the next
+/// candle's open as the close time.
+pub(crate) fn reaches(candle: &Candle, open: Stamp, from: Stamp) -> bool {
+    open >= from || candle.until > from
+}
+
+/// Random numbers for one purpose that depend only on the seed, the symbol and the time.
+pub(crate) fn random_for(seed: u64, purpose: u64, listing: &Listing, time: Stamp) -> Random {
+    let names = [listing.base.as_str(), listing.quote.as_str()];
+    let of_symbol = names.iter().fold(seed, |hash, name| hash_bytes(name.as_bytes(), hash));
+    Random::lane(Random::lane(of_symbol, purpose).number(), time.0)
 }
 
 impl CandlePaths {
     pub(crate) fn new(seed: u64) -> CandlePaths {
-        let (random, libraries) = (Random::lane(seed, 0), Libraries::new(seed));
-        let (related, statistics, volumes) = Default::default();
-        CandlePaths {
-            seed,
-            random,
-            trades_random: Random::lane(seed, 4),
-            libraries,
-            related,
-            statistics,
-            volumes,
-            last_trades: HashMap::new(),
-        }
+        CandlePaths { seed, related: None, symbols: HashMap::new() }
+    }
+
+    /// Forgets the earlier candles of a listing.
+    pub(crate) fn restart(&mut self, listing: usize) {
+        self.symbols.remove(&listing);
+        self.related.iter_mut().for_each(|related| related.restart(listing));
     }
 
     /// Takes the candles of one period that opens at `time`, each with the index of its listing. Returns the
@@ -75,8 +88,9 @@ impl CandlePaths {
         candles: &[(usize, Candle)],
     ) -> Vec<Vec<MarketUpdate>> {
         let measured = Vec::from_iter(candles.iter().map(|&(index, ref candle)| {
-            let ticks = fit::Ticks::of(candle, listings[index].tick);
-            let estimate = self.statistics.entry(index).or_default().add(ticks.shape());
+            let ticks = fit::Ticks::of(candle, listings[index].tick_at(time));
+            let estimate =
+                self.symbols.entry(index).or_default().statistics.add(ticks.prices_shape());
             (index, ticks, estimate)
         }));
         let mut related = Vec::new();
@@ -89,16 +103,22 @@ impl CandlePaths {
         }
         let (mut related, mut all) = (related.into_iter(), Vec::new());
         for ((index, ticks, estimate), (_, candle)) in measured.into_iter().zip(candles) {
-            let prices = related.next().flatten().unwrap_or_else(|| {
-                let seed = self.libraries.pick(ticks.shape(), &estimate, &mut self.random);
-                ticks.fit(&Walk::new(seed, estimate.roughness))
-            });
-            let first = || (prices[0], self.trades_random.pick(Side::ALL));
-            let mut trades =
-                trades::place(&prices, self.last_trades.entry(index).or_insert_with(first));
-            let volumes = self.volumes.entry(index).or_default();
+            let symbol = self.symbols.entry(index).or_default();
+            // The volumes of a file have no effect on its paths.
+            let mut path_random = random_for(self.seed, 0, &listings[index], time);
+            let mut trades_random = random_for(self.seed, 4, &listings[index], time);
+            let library =
+                Library::for_roughness(&mut symbol.library, self.seed, estimate.roughness);
+            // A related candle uses up a walk too, so that the later ones do not depend on it.
+            let walk = library.pick(ticks.shape(), &estimate, &mut path_random);
+            let prices = related
+                .next()
+                .flatten()
+                .unwrap_or_else(|| ticks.fit(&Walk::new(walk, estimate.roughness)));
+            let first = || (prices[0], trades_random.pick(Side::ALL));
+            let mut trades = trades::place(&prices, symbol.last_trade.get_or_insert_with(first));
             let volume_left =
-                volumes.share(candle, listings[index].lot, &mut trades, &mut self.trades_random);
+                symbol.volumes.share(candle, listings[index].lot, &mut trades, &mut trades_random);
             all.push(trades::updates(
                 (index, listings[index].lot),
                 &prices,

@@ -25,6 +25,7 @@ fn listing() -> Listing {
         notional_min: Amount::ZERO,
         price: Price::ZERO,
         detail: Detail::Trades,
+        ticks: Vec::new(),
         candle_ns: MINUTE_NS,
         exchange_info: None,
         contract: Default::default(),

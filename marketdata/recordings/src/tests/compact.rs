@@ -98,7 +98,10 @@ fn converted_candles_have_the_path_of_the_seed_from_any_time_on() {
     (original.options.seed, compact.options.seed) = (5, 5);
     let (all, from) = (original.updates(), Stamp((MS + 615_000) * 1_000_000));
     assert!(compact.updates() == all && all != other_seed);
-    let later = updates(&compact.open(), from);
+    // The paths are those of a recording that begins with the candle of that time.
+    let mut shorter = given(CANDLES, candles(10..50));
+    shorter.options.seed = 5;
+    let (later, all) = (updates(&compact.open(), from), shorter.updates());
     let (before, after) = all.split_at(all.partition_point(|it| it.time < from));
     let Some(Change::Trade { price, .. }) = before.last().unwrap().changes.last() else { panic!() };
     let volume =

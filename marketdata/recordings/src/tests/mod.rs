@@ -10,6 +10,7 @@ mod futures;
 mod gaps;
 mod hftbacktest;
 mod tardis;
+mod ticks;
 mod vendors;
 mod venues;
 
@@ -141,7 +142,11 @@ fn follow(book: &mut Option<Naive>, change: &Change, listing: &Listing) {
         (Change::Lost { .. }, _) => *book = None,
         (Change::Trade { .. } | Change::Waypoint { .. } | Change::Depth { .. }, _) => {}
         (
-            Change::Mark { .. } | Change::FundingRate { .. } | Change::Volume { .. } | Change::Gap,
+            Change::Mark { .. }
+            | Change::FundingRate { .. }
+            | Change::Volume { .. }
+            | Change::Tick { .. }
+            | Change::Gap,
             _,
         ) => {}
         (Change::Candle(_) | Change::MarkCandle(_), _) => panic!("a candle is played"),
@@ -175,6 +180,7 @@ fn described(update: &MarketUpdate) -> String {
         Change::Snapshot => "whole".to_owned(),
         Change::Gap => "gap".to_owned(),
         Change::Volume { quantity } => format!("volume {}", short(quantity.0)),
+        Change::Tick { tick } => format!("tick {}", short(tick.0)),
         Change::Lost { .. } => "lost".to_owned(),
         Change::Candle(_) | Change::MarkCandle(_) => "candle".to_owned(),
         Change::Mark { mark, .. } => format!("mark {}", short(mark.0)),

@@ -40,6 +40,7 @@ fn mirror_status() -> MirrorStatus {
         notional_min: Amount::ZERO,
         price: Price::ZERO,
         detail: Detail::Levels,
+        ticks: Vec::new(),
         candle_ns: 0,
         exchange_info: None,
         contract: Default::default(),

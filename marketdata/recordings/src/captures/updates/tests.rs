@@ -30,6 +30,7 @@ impl Book {
                 | Change::Gap
                 | Change::Volume { .. }
                 | Change::Depth { .. }
+                | Change::Tick { .. }
                 | Change::Mark { .. }
                 | Change::MarkCandle(_)
                 | Change::FundingRate { .. } => {

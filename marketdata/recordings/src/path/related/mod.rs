@@ -29,14 +29,20 @@ use search::Search;
 
 pub(super) struct RelatedPaths {
     relations: Relations,
-    search: Search,
+    seed: u64,
+    /// `None` until it is needed after a restart.
+    search: Option<Search>,
 }
 
 impl RelatedPaths {
     pub(super) fn new(listings: &[Listing], seed: u64) -> RelatedPaths {
-        RelatedPaths {
-            relations: Relations::new(listings),
-            search: Search::new(Random::lane(seed, 2)),
+        RelatedPaths { relations: Relations::new(listings), seed, search: None }
+    }
+
+    /// Forgets the earlier candles of a listing.
+    pub(super) fn restart(&mut self, listing: usize) {
+        if self.relations.forget(listing) {
+            self.search = None;
         }
     }
 
@@ -48,7 +54,8 @@ impl RelatedPaths {
     ) -> Vec<Option<[Price; POINTS]>> {
         let returns = candles.iter().map(|it| (it.0, CandleReturns::of(&it.1, &it.2)));
         let models = self.relations.add(time, &Vec::from_iter(returns));
-        let mut paths = self.search.paths(&models);
+        let search = self.search.get_or_insert_with(|| Search::new(Random::lane(self.seed, 2)));
+        let mut paths = search.paths(&models);
         exact::fit(&models, &mut paths);
         let mut prices = vec![None; candles.len()];
         for (model, path) in models.iter().zip(&paths) {

@@ -4,8 +4,9 @@
 const COLUMNS_MAX: usize = 8;
 /// Each column after the first needs this many rows.
 const ROWS_PER_COLUMN: usize = 8;
-/// The squared t-statistic that the first column needs, and that each further one needs.
-const SIGNIFICANCE: [f64; 2] = [6.0, 2.5];
+/// The squared t-statistic that the first column needs, and that each further one needs. A relation by chance
+/// would let a symbol that a bot ignores change its fills.
+const SIGNIFICANCE: [f64; 2] = [16.0, 2.5];
 /// A column is left out if the selected ones explain all but this share of it.
 const INDEPENDENCE_MIN: f64 = 0.001;
 
@@ -26,10 +27,12 @@ fn add_multiple(to: &mut [f64], factor: f64, values: &[f64]) {
     to.iter_mut().zip(values).for_each(|(sum, it)| *sum += factor * it);
 }
 
-/// Returns the selected columns with their coefficients.
+/// Returns the selected columns with their coefficients. The first must leave at most the share `unexplained_max` of
+/// the target.
 pub(super) fn regress(
     mut target: Vec<f64>,
     columns: impl Iterator<Item = (usize, Vec<f64>)>,
+    unexplained_max: f64,
 ) -> Vec<(usize, f32)> {
     let mut columns = Vec::from_iter(columns.map(|(index, values)| {
         let squares_min = dot(&values, &values) * INDEPENDENCE_MIN;
@@ -42,8 +45,10 @@ pub(super) fn regress(
             (squares > it.squares_min).then(|| (at, squares, product * product / squares))
         });
         let Some((at, squares, gain)) = gains.max_by(|a, b| a.2.total_cmp(&b.2)) else { break };
-        let variance = (dot(&target, &target) - gain) / (target.len() - count) as f64;
-        if gain <= variance * SIGNIFICANCE[count.min(1)] {
+        let total = dot(&target, &target);
+        let variance = (total - gain) / (target.len() - count) as f64;
+        let is_weak = count == 0 && total - gain > total * unexplained_max;
+        if is_weak || gain <= variance * SIGNIFICANCE[count.min(1)] {
             break;
         }
         let mut best = columns.swap_remove(at);

@@ -15,6 +15,8 @@ const WINDOW: usize = 512;
 const RENEWAL_PARTS: usize = 8;
 /// With fewer candles, their highs and lows count as returns too.
 const FEW_CANDLES: usize = 8;
+/// The highs and lows of any two symbols are somewhat alike. So a reference must then explain all but this share.
+const FEW_CANDLES_UNEXPLAINED_MAX: f64 = 0.01;
 /// The references of a symbol are chosen from this many symbols before it.
 const CANDIDATES_MAX: usize = 200;
 /// If the volatility varies, a few jumps raise the mean by about this share above that of a usual candle.
@@ -63,6 +65,14 @@ impl Relations {
             (symbols[listing].rank, symbols[listing].legs) = (rank, legs);
         }
         Relations { symbols }
+    }
+
+    /// Drops a listing's candles. Returns whether it had any.
+    pub(super) fn forget(&mut self, listing: usize) -> bool {
+        let symbol = &mut self.symbols[listing];
+        symbol.age = 0;
+        symbol.relation = Relation::default();
+        !std::mem::take(&mut symbol.candles).is_empty()
     }
 
     /// Adds the candles of one period. Returns a model for each that has a reference or is one.
@@ -120,8 +130,9 @@ impl Relations {
             rows.flat_map(|it| it.into_iter().take(count)).map(f64::from).collect()
         };
         let candidates = before.iter().rev().take(CANDIDATES_MAX);
-        let references =
-            regress(column(symbol), candidates.map(|it| (*it, column(&self.symbols[*it]))));
+        let columns = candidates.map(|it| (*it, column(&self.symbols[*it])));
+        let unexplained_max = if count > 1 { FEW_CANDLES_UNEXPLAINED_MAX } else { 1.0 };
+        let references = regress(column(symbol), columns, unexplained_max);
         Relation { residual_share: self.residual_share(symbol, &references), references }
     }
 

@@ -14,7 +14,9 @@ pub(super) fn in_order(listings: &[Listing]) -> Vec<(usize, Legs)> {
     let mut quotes = BTreeMap::<&str, usize>::new();
     listings.iter().for_each(|it| *quotes.entry(&it.quote).or_default() += 1);
     let mut sorted = Vec::from_iter(listings.iter().enumerate());
-    sorted.sort_by_key(|(_, it)| (Reverse(quotes[it.quote.as_str()]), &it.symbol));
+    sorted.sort_by_key(|(_, it)| {
+        (Reverse(quotes[it.quote.as_str()]), &it.symbol, &it.market, &it.venue)
+    });
     let mut conversions = BTreeMap::<(&str, &str), (usize, f32)>::new();
     let mut order = Vec::<(usize, Legs)>::new();
     for (index, Listing { base, quote, .. }) in sorted {

@@ -33,6 +33,7 @@ fn word(change: &Change) -> String {
         | Change::Gap
         | Change::Volume { .. }
         | Change::Depth { .. }
+        | Change::Tick { .. }
         | Change::Mark { .. }
         | Change::MarkCandle(_)
         | Change::FundingRate { .. } => {
