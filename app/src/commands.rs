@@ -134,7 +134,7 @@ pub fn instruments(command: &arguments::Instruments, out: &mut dyn Write) -> Res
 }
 
 /// The state of a data folder; a new one when there is none yet.
-fn engine_of(data: &Path) -> Result<Engine> {
+pub(crate) fn engine_of(data: &Path) -> Result<Engine> {
     match NodeFile::exists(data) {
         true => Folder::open(data)?.latest(),
         false => Ok(Engine::new()),

@@ -316,7 +316,8 @@ impl ManagedCluster for LocalSite {
             (definition.symbol.to_string(), PricePath::new(model, definition))
         }));
         let prices = Arc::new(move |symbol: &str| Some(paths.get(symbol)?.price(Stamp(now_ns()))));
-        self.bots = Some(Bots::start(&config, self.contacts.ws(), &keys, seed, prices)?);
+        self.bots =
+            Some(Bots::start(&config, self.contacts.ws(), &keys, seed, prices, bots::unwatched())?);
         Ok(())
     }
 }

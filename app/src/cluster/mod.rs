@@ -78,8 +78,9 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let (mut config, keys) = (nodes.venue.config()?, nodes.venue.keys()?);
     let mut monitor = ClusterMonitor::new(&nodes, leader, args.leave_dead);
     monitor.update_prices(&nodes);
+    let prices = monitor.prices.for_bots();
     let mut bots =
-        Bots::start(&config, contacts.ws(), &keys, args.seed, monitor.prices.for_bots())?;
+        Bots::start(&config, contacts.ws(), &keys, args.seed, prices, bots::unwatched())?;
     let addresses: Vec<String> = nodes.all.iter().map(|it| it.port.address.to_string()).collect();
     config.venue.instruments.splice(0..0, mirrored);
     let (price, token) = (demo::reference_price(&config), nodes.venue.admin_token());

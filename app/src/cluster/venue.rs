@@ -5,14 +5,14 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use config::contract::{DEMO_WALLET, WALLET_SUFFIX};
+use config::contract::DEMO_WALLET;
 use config::{Config, Instrument};
 use protocol::Amount;
 use sdk::Credentials;
 use toml::{Table, Value};
 
 use crate::generated::symbols::{DemoMarket, VENUE};
-use crate::markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS};
+use crate::markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS, generated_funds};
 use crate::serve::demo;
 use crate::serve::demo_tls::{self, Ed25519Key};
 
@@ -37,12 +37,13 @@ impl Venue {
 
     pub(crate) fn add_market(&mut self, market: &DemoMarket) -> Result<()> {
         market.add_to(&mut self.0)?;
-        for pair in &market.named {
-            if pair.is_contract {
-                self.add_funds(&format!("{}{WALLET_SUFFIX}", pair.quote), DEMO_WALLET_FUNDS);
+        for Instrument { definition, contract, .. } in market.configuration()?.venue.instruments {
+            let [base, quote] = generated_funds(&definition);
+            if contract.is_some() {
+                self.add_funds(definition.quote.as_str(), DEMO_WALLET_FUNDS);
             } else {
-                self.add_funds(&pair.base, DEMO_FUNDS);
-                self.add_funds(&pair.quote, DEMO_FUNDS);
+                self.add_funds(definition.base.as_str(), base);
+                self.add_funds(definition.quote.as_str(), quote);
             }
         }
         Ok(())

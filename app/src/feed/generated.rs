@@ -11,7 +11,9 @@ use feed::adapter::{GENERATED_A, GENERATED_B};
 use feed::shell::FeedOptions;
 use feed::shell::record::{Recorder, RecordingLine};
 use feed::shell::venues::VenueSettings;
-use mock_venue::{Api, Market, MockVenue, ORIGIN, Recorded, STEP_NS, ServerOptions};
+use mock_venue::{
+    Api, FollowedPrices, Market, MockVenue, ORIGIN, Recorded, STEP_NS, ServerOptions,
+};
 use protocol::SECOND_NS;
 use tracing::info;
 
@@ -19,8 +21,11 @@ use tracing::info;
 const HOST: &str = "generated.invalid";
 const PROGRESS_STEPS: u64 = 3_600 * SECOND_NS / STEP_NS;
 
+/// The prices that the demo has given to the server of this process.
+pub(crate) static FOLLOWED_PRICES: FollowedPrices = FollowedPrices::new();
+
 /// Returns `None` for a real venue.
-pub(super) fn api_of(venue: &str) -> Option<Api> {
+pub(crate) fn api_of(venue: &str) -> Option<Api> {
     match venue {
         GENERATED_A => Some(Api::Binance),
         GENERATED_B => Some(Api::Bitget),
@@ -48,7 +53,11 @@ pub(super) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()
     let server = match SERVER.get() {
         Some(server) => server,
         None => {
-            let options = ServerOptions { delay: Duration::ZERO, has_candles: true };
+            let options = ServerOptions {
+                delay: Duration::ZERO,
+                has_candles: true,
+                followed: Some(&FOLLOWED_PRICES),
+            };
             let started = MockVenue::start(options).context("cannot serve the generated venues")?;
             SERVER.get_or_init(|| started)
         }

@@ -8,15 +8,19 @@ use generator::{PricePath, is_dollar};
 use node::venue::VenueState;
 use protocol::instrument::{AssetName, Symbol, SyntheticHistory};
 use protocol::price_model::{PriceModel, SetPriceModel};
-use protocol::{Command, Envelope, InstrumentDefinition, InstrumentStatus, Price, Stamp};
+use protocol::{
+    Command, Envelope, InstrumentDefinition, InstrumentStatus, MINUTE_NS, Price, Stamp,
+};
 
 use super::symbols::{DemoMarket, QUIET_SYMBOL};
+
+const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// The instruments that are mirrors of generated prices.
 #[derive(Debug, Default)]
 pub(crate) struct GeneratedBooks {
     pub(crate) all: Vec<InstrumentDefinition>,
-    /// Those that the user has asked for. The demo's accounts get their assets.
+    /// Those whose assets the demo's accounts get: all that are new, and those that the user has asked for.
     pub(crate) requested: BTreeSet<Symbol>,
 }
 
@@ -28,6 +32,9 @@ pub(crate) struct Planner<'a> {
     pub(crate) mirrored: &'a [InstrumentDefinition],
     /// On recorded time nobody plays generated books.
     pub(crate) is_recorded: bool,
+    /// An older node of the cluster would compute other prices from a model with a series.
+    pub(crate) has_older_nodes: bool,
+    pub(crate) is_single_node: bool,
     pub(crate) now: Stamp,
 }
 
@@ -39,10 +46,11 @@ fn is_taken(symbol: &Symbol, state: &VenueState) -> bool {
 
 /// Removes the demo's default symbols that the data folder has for another purpose.
 pub(crate) fn remove_taken(demo: &mut Venue, market: &DemoMarket, state: &VenueState) {
+    let named = market.named_symbols();
     demo.instruments.retain(|instrument| {
         let symbol = &instrument.definition.symbol;
         let has_book = instrument.prices.generated().is_some_and(|prices| prices.has_book);
-        !has_book || market.is_named(symbol.as_str()) || !is_taken(symbol, state)
+        !has_book || named.contains(symbol.as_str()) || !is_taken(symbol, state)
     });
 }
 
@@ -73,11 +81,60 @@ pub(crate) fn first_model(
     }
 }
 
+/// Each first day has its own prices, so that a new demo does not repeat an earlier one.
+pub(crate) fn in_current_series(model: PriceModel) -> PriceModel {
+    model.in_series(((model.origin.0 / DAY_NS) as u32).max(1))
+}
+
+/// What a symbol that is added later shares with the others.
+pub(crate) struct ExistingModels {
+    origin: Option<Stamp>,
+    /// For each asset that has a generated price in dollars: that price now, and its reference price.
+    changes: BTreeMap<AssetName, [Price; 2]>,
+    now: Stamp,
+}
+
+impl ExistingModels {
+    pub(crate) fn of<'a>(
+        models: impl Iterator<Item = (&'a InstrumentDefinition, PriceModel)>,
+        now: Stamp,
+    ) -> ExistingModels {
+        let mut existing = ExistingModels { origin: None, changes: BTreeMap::new(), now };
+        for (definition, model) in models {
+            existing.origin.get_or_insert(model.origin);
+            if is_dollar(definition.quote.as_str()) && !definition.reference_price.is_zero() {
+                let price = PricePath::new(model, definition).model_at(now).price;
+                existing.changes.insert(definition.base, [price, definition.reference_price]);
+            }
+        }
+        existing
+    }
+
+    /// A model that has the origin of the others, and fits their current prices.
+    pub(crate) fn join(
+        &self,
+        definition: &InstrumentDefinition,
+        generated: Generated,
+    ) -> PriceModel {
+        let mut model = first_model(definition, generated, self.now);
+        model.origin = self.origin.unwrap_or(self.now);
+        if let Some(&[now, reference]) = self.changes.get(&definition.base) {
+            model.price = generator::scaled(model.price, now, reference);
+        }
+        if let Some(&[now, reference]) = self.changes.get(&definition.quote) {
+            model.price = generator::scaled(model.price, reference, now);
+        }
+        model
+    }
+}
+
 impl Planner<'_> {
     pub(crate) fn plan(&self) -> (Vec<Command>, GeneratedBooks) {
         let mut commands = Vec::new();
         let mut books = GeneratedBooks::default();
-        let changes = self.price_changes();
+        let models = self.state.price_models.iter();
+        let models = models.map(|(symbol, model)| (&self.state.instruments[symbol], *model));
+        let existing = ExistingModels::of(models, self.now);
         for (definition, prices) in self.instruments() {
             let symbol = definition.symbol;
             let current = self.state.price_models.get(&symbol).copied().unwrap_or_default();
@@ -85,9 +142,9 @@ impl Planner<'_> {
                 Prices::NotGiven => current,
                 Prices::Still => PriceModel::default(),
                 Prices::Generated(generated) if current.is_none() => {
-                    self.new_model(definition, generated, &changes)
+                    self.with_series(existing.join(definition, generated))
                 }
-                Prices::Generated(generated) => self.changed(current, definition, generated),
+                Prices::Generated(generated) => self.continued(current, definition, generated),
             };
             if model != current {
                 commands.push(set_model(symbol, model));
@@ -96,6 +153,7 @@ impl Planner<'_> {
             let is_paused = prices == Prices::NotGiven && self.demo.is_some();
             if model.has_book && !is_paused && !self.is_recorded {
                 books.all.push(*definition);
+                books.requested.extend(current.is_none().then_some(symbol));
             }
         }
         let configured = self.configured.instruments.iter().map(|wanted| wanted.definition.symbol);
@@ -119,8 +177,9 @@ impl Planner<'_> {
         {
             all.insert(&definition.symbol, (definition, *prices));
         }
+        let named = moving.map(DemoMarket::named_symbols).unwrap_or_default();
         for instrument in &self.configured.instruments {
-            let prices = match moving.filter(|market| self.gets_demo_prices(instrument, market)) {
+            let prices = match moving.filter(|_| self.gets_demo_prices(instrument, &named)) {
                 Some(market) => Prices::Generated(market.generated(true)),
                 None => instrument.prices,
             };
@@ -134,7 +193,7 @@ impl Planner<'_> {
 
     /// Whether the demo gives a market to an instrument of the configuration. One with a history, a calendar or
     /// another status is meant for a test that makes the market itself.
-    fn gets_demo_prices(&self, instrument: &Instrument, market: &DemoMarket) -> bool {
+    fn gets_demo_prices(&self, instrument: &Instrument, named: &BTreeSet<String>) -> bool {
         let Instrument { definition, contract, .. } = instrument;
         let shown = contract.map_or(definition.symbol, |terms| terms.name);
         let is_plain = instrument.history_seed.is_none()
@@ -144,53 +203,30 @@ impl Planner<'_> {
             && !is_taken(&definition.symbol, self.state);
         instrument.prices == Prices::NotGiven
             && !definition.reference_price.is_zero()
-            && (is_plain || market.is_named(definition.symbol.as_str()))
+            && (is_plain || named.contains(definition.symbol.as_str()))
     }
 
-    /// For each asset that has a generated price in dollars: that price now, and its reference price.
-    fn price_changes(&self) -> BTreeMap<AssetName, [Price; 2]> {
-        let mut changes = BTreeMap::new();
-        for (symbol, model) in &self.state.price_models {
-            let definition = &self.state.instruments[symbol];
-            if is_dollar(definition.quote.as_str()) && !definition.reference_price.is_zero() {
-                let price = PricePath::new(*model, definition).model_at(self.now).price;
-                changes.insert(definition.base, [price, definition.reference_price]);
-            }
-        }
-        changes
-    }
-
-    /// A symbol that is added later joins the others: it shares their origin, and fits their current prices.
-    fn new_model(
-        &self,
-        definition: &InstrumentDefinition,
-        generated: Generated,
-        changes: &BTreeMap<AssetName, [Price; 2]>,
-    ) -> PriceModel {
-        let mut model = first_model(definition, generated, self.now);
-        if let Some(other) = self.state.price_models.values().next() {
-            model.origin = other.origin;
-        }
-        if let Some(&[now, reference]) = changes.get(&definition.base) {
-            model.price = generator::scaled(model.price, now, reference);
-        }
-        if let Some(&[now, reference]) = changes.get(&definition.quote) {
-            model.price = generator::scaled(model.price, reference, now);
-        }
-        model
+    fn with_series(&self, model: PriceModel) -> PriceModel {
+        if self.has_older_nodes { model } else { in_current_series(model) }
     }
 
     /// Other settings apply from now on, at the current price.
-    fn changed(
+    fn continued(
         &self,
         current: PriceModel,
         definition: &InstrumentDefinition,
         generated: Generated,
     ) -> PriceModel {
         let Generated { seed, volatility, trend, has_book } = generated;
-        let with_settings =
-            |model| PriceModel { seed: seed.into(), volatility, trend, has_book, ..model };
-        if with_settings(current) == current {
+        let with_settings = |model| {
+            self.with_series(PriceModel { seed: seed.into(), volatility, trend, has_book, ..model })
+        };
+        // The price has moved during the stop. A model with a new time lets the engine treat that as a jump, which
+        // matters for the price band of a book of orders, and for liquidations.
+        let has_jumped = self.is_single_node
+            && (!has_book || self.state.contracts.contains_key(&definition.symbol))
+            && !current.was_set_within(MINUTE_NS, self.now);
+        if with_settings(current) == current && !has_jumped {
             return current;
         }
         with_settings(PricePath::new(current, definition).model_at(self.now))

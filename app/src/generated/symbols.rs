@@ -1,5 +1,7 @@
 //! Adds symbols with generated prices to the demo's venue, as tables of a configuration file.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context, Result, ensure};
 use bot_runner::generated::PriceFlags;
 use cli_support::escaped::Escaped;
@@ -17,6 +19,7 @@ pub(crate) const QUIET_SYMBOL: &str = "LTCUSDT";
 /// What the demo has beside the symbols of its file, unless `--symbols` names others.
 const DEFAULT_SYMBOLS: &str = "SOLUSDT XRPUSDT DOGEUSDT ADAUSDT TRXUSDT LINKUSDT AVAXUSDT DOTUSDT SUIUSDT PEPEUSDT \
     BTCUSDC USDCUSDT ETHBTC BNBBTC BNBETH SOLBTC ETHUSDT.P BNBUSDT.P SOLUSDT.P XRPUSDT.P DOGEUSDT.P";
+const LISTS: [&str; 2] = ["instrument", "contract"];
 const SYMBOLS_MAX: usize = 5_000;
 const CONTRACT_SUFFIX: &str = ".P";
 /// A price of fewer ticks would hardly ever move.
@@ -34,7 +37,15 @@ impl Pair {
     /// Reads `SOLUSDT`, `sol/usdt` and `SOL-USDT`, and for a contract `SOLUSDT.P` and ccxt's `SOL/USDT:USDT`.
     pub(crate) fn parse(text: &str) -> Result<Pair> {
         let upper = text.trim().to_uppercase();
-        let contract = upper.strip_suffix(CONTRACT_SUFFIX).or(upper.split_once(':').unzip().0);
+        let is_date =
+            |text: &str| text.len() == 6 && text.bytes().all(|byte| byte.is_ascii_digit());
+        ensure!(
+            !upper.rsplit_once(['_', '-']).is_some_and(|(_, last)| is_date(last)),
+            "--symbols {}: a contract with a delivery date is not supported: take the perpetual one, as in BTCUSDT.P",
+            Escaped(text)
+        );
+        let suffixed = [CONTRACT_SUFFIX, "_PERP"].iter().find_map(|end| upper.strip_suffix(end));
+        let contract = suffixed.or(upper.split_once(':').unzip().0);
         let name = contract.unwrap_or(&upper);
         let is_asset = |name: &str| {
             (1..=14).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_alphanumeric())
@@ -124,8 +135,9 @@ impl DemoMarket {
         }
     }
 
-    pub(crate) fn is_named(&self, symbol: &str) -> bool {
-        self.named.iter().any(|pair| pair.symbol() == symbol)
+    /// The stored symbols that the command line names.
+    pub(crate) fn named_symbols(&self) -> BTreeSet<String> {
+        self.named.iter().map(Pair::symbol).collect()
     }
 
     /// The configuration of the demo's venue. Its local settings are the defaults.
@@ -141,20 +153,23 @@ impl DemoMarket {
         let defaults = DEFAULT_SYMBOLS.split_whitespace();
         let defaults = defaults.filter(|_| self.has_default_symbols && self.named.is_empty());
         let defaults = defaults.map(Pair::parse).collect::<Result<Vec<_>>>()?;
+        let named = self.named_symbols();
+        let of_demo = symbols(&demo);
+        let mut present = symbols(venue);
         for pair in self.named.iter().chain(&defaults) {
-            if !has_symbol(venue, pair.list_name(), &pair.symbol()) {
+            if present.insert(pair.symbol()) {
                 let tables = venue.entry(pair.list_name()).or_insert(Value::Array(Vec::new()));
                 tables.as_array_mut().context("a list of tables")?.push(pair.table(&demo)?.into());
             }
         }
-        for list in ["instrument", "contract"] {
+        for list in LISTS {
             let tables = venue.get_mut(list).and_then(Value::as_array_mut);
             for table in tables.into_iter().flatten().filter_map(Value::as_table_mut) {
                 let symbol = table.get("symbol").and_then(Value::as_str).unwrap_or_default();
                 let is_quiet = symbol.trim_end_matches(CONTRACT_SUFFIX) == QUIET_SYMBOL;
-                let is_still = !self.moves || (is_quiet && !self.is_named(symbol));
+                let is_still = !self.moves || (is_quiet && !named.contains(symbol));
                 // The demo's bots make the books of the others in its file.
-                let has_book = is_quiet || !has_symbol(&demo, list, symbol);
+                let has_book = is_quiet || !of_demo.contains(symbol);
                 table.insert(history::SEED_KEY.to_owned(), history::seed_of_flag(self.seed).into());
                 table.remove(generated::KEY);
                 if !is_still {
@@ -175,9 +190,9 @@ impl DemoMarket {
     }
 }
 
-fn has_symbol(venue: &Table, list: &str, symbol: &str) -> bool {
-    let mut tables = venue.get(list).and_then(Value::as_array).into_iter().flatten();
-    tables.any(|table| table.get("symbol").and_then(Value::as_str) == Some(symbol))
+fn symbols(venue: &Table) -> BTreeSet<String> {
+    let tables = LISTS.iter().filter_map(|list| venue.get(*list)?.as_array()).flatten();
+    tables.filter_map(|table| Some(table.get("symbol")?.as_str()?.to_owned())).collect()
 }
 
 #[cfg(test)]
@@ -189,10 +204,13 @@ mod tests {
         for text in ["SOLUSDT", " solusdt ", "SOL/USDT", "SOL-USDT", "sol_usdt"] {
             assert_eq!(Pair::parse(text).unwrap().symbol(), "SOLUSDT", "{text}");
         }
-        for text in ["1000PEPEUSDT.P", "1000PEPE/USDT:USDT", "1000pepeusdt.p"] {
+        for text in ["1000PEPEUSDT.P", "1000PEPE/USDT:USDT", "1000pepeusdt.p", "1000PEPEUSDT_PERP"]
+        {
             assert_eq!(Pair::parse(text).unwrap().symbol(), "1000PEPEUSDT.P", "{text}");
         }
-        for text in ["SOL", "USDT", "USDT/USDT", "SOL/", "S\"OLUSDT", "A/B/C", "SOL USDT"] {
+        for text in
+            ["SOL", "USDT", "USDT/USDT", "SOL/", "S\"OLUSDT", "A/B/C", "SOL USDT", "BTCUSDT_250627"]
+        {
             assert!(Pair::parse(text).is_err(), "{text}");
         }
     }

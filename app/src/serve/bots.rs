@@ -6,7 +6,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use bots::{BotOptions, BotSymbol, FairPrices, Rates};
+use bots::{BotOptions, BotSymbol, FairPrices, IsWatched, Rates};
 use config::{Config, Instrument};
 use protocol::{Quantity, SCALE};
 use tokio::sync::watch;
@@ -19,7 +19,8 @@ use crate::generated::symbols::QUIET_SYMBOL;
 
 /// Requests per second of each bot, which give about 200 book changes per second in total.
 const RATES: Rates = Rates { maker: 120, noise: 40, taker: 40 };
-/// The bots slow down by this factor while no other client is connected, so an idle demo's log stays small.
+/// The bots slow down by this factor in the symbols that nobody watches, unless a client may send requests. That keeps
+/// an idle demo's log small.
 const IDLE_SLOWDOWN: u64 = 25;
 /// They keep their full rate for this long after the last client has disconnected.
 const IDLE_AFTER: Duration = Duration::from_secs(1);
@@ -51,6 +52,7 @@ impl Bots {
         keys: &demo::Keys,
         seed: u64,
         fair_prices: FairPrices,
+        is_watched: IsWatched,
     ) -> Result<Bots> {
         let instruments = demo.venue.instruments.iter();
         let traded = instruments.filter(|instrument| {
@@ -76,6 +78,7 @@ impl Bots {
             seed,
             rates: RATES,
             slowdown: Arc::clone(&slower),
+            is_watched,
             levels: bots::LEVELS,
             deep_levels: bots::DEEP_LEVELS_MAX,
             opened: Some(opened),
@@ -95,7 +98,8 @@ impl Bots {
         Ok(Bots { thread, stop, slower, connections, connections_total: 0, client_seen_at })
     }
 
-    /// Adjusts the bots' rate to whether other clients are connected. `all` counts all connections so far.
+    /// Adjusts the bots' rate to whether other clients are connected. `all` counts all connections so far, and `open`
+    /// the open ones without those that only receive market data.
     pub(crate) fn adjust_rate(&mut self, all: u64, open: u64) {
         if open > self.connections || std::mem::replace(&mut self.connections_total, all) != all {
             self.client_seen_at = Instant::now();

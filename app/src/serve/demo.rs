@@ -19,6 +19,9 @@ use crate::generated::symbols::QUIET_SYMBOL;
 
 /// The default size limit of a demo's logs.
 pub(crate) const RETENTION_BYTES: u32 = 2 << 30;
+/// The default of `log.async_interval_ms`. Each sync writes whole pages again, which at the usual interval is ten times
+/// what an idle demo adds to its log.
+const ASYNC_INTERVAL: std::time::Duration = std::time::Duration::from_secs(10);
 const FILE_NAME: &str = "demo.env";
 const TOKEN_FILE_NAME: &str = "admin.token";
 
@@ -178,4 +181,17 @@ pub(crate) fn write_private(path: &Path, text: &str) -> Result<()> {
         file.sync_all()
     });
     written.with_context(|| format!("cannot write {}", path.display()))
+}
+
+/// Applies [`ASYNC_INTERVAL`], unless a feature waits for each sync, and would lag by as much.
+pub(super) fn sync_rarely(config: &mut config::Config) {
+    let local = &config.local;
+    let has_standby = local.standby.listen.is_some() || !local.standby.of.is_empty();
+    let is_awaited = has_standby
+        || !local.cluster.nodes.is_empty()
+        || local.fanout.address.is_some()
+        || local.report.is_enabled;
+    if !is_awaited && !config.is_given("log.async_interval_ms") {
+        config.local.async_interval = ASYNC_INTERVAL;
+    }
 }

@@ -41,6 +41,7 @@ use super::view_snapshots::ViewThread;
 use super::views::stored_order_books;
 use super::{certificate, demo, history_pool, web_ui};
 use crate::contact::reachable;
+use crate::generated::venues::GeneratedVenues;
 use crate::logging::banner;
 
 /// A subfolder of the data folder. The gateway that holds its lock runs the demo's bots and has its address
@@ -102,6 +103,18 @@ fn fair_prices(gateway: Weak<Gateway>) -> bots::FairPrices {
     })
 }
 
+fn is_watched(gateway: Weak<Gateway>) -> bots::IsWatched {
+    Arc::new(move |symbol, is_contract| {
+        let Some(gateway) = gateway.upgrade() else { return false };
+        let core = gateway.views();
+        let market = &core.views.market;
+        // A contract's mark follows the book of its spot symbol.
+        let contract = market.contract_by_symbol(symbol).map(|(instrument, _)| instrument);
+        let spot = market.by_symbol(symbol).filter(|_| !is_contract);
+        contract.into_iter().chain(spot).any(|instrument| core.has_subscribers_of(instrument.id))
+    })
+}
+
 fn order_book_source(data: PathBuf, readers: Readers) -> Arc<OrderBookSource> {
     Arc::new(move || match stored_order_books(&data, &readers) {
         Ok((books, sequence, reader)) => Ok((books, sequence, Box::new(EventLog(reader)) as _)),
@@ -116,6 +129,7 @@ pub(super) struct GatewayThread {
     stop: watch::Sender<bool>,
     connections: Arc<SocketCounter>,
     bots: Option<Bots>,
+    generated_venues: Option<GeneratedVenues>,
     demo: Option<(demo::Keys, Lock)>,
     pub(super) ed25519_key: Option<Ed25519Key>,
     /// The symbols of `/fapi`.
@@ -186,7 +200,9 @@ impl GatewayThread {
                     .venue
                     .remove_contracts(|it| !state.contracts.contains_key(&it.definition.symbol));
                 let ws = vec![format!("ws://{address}")];
-                Some(Bots::start(&venue, ws, keys, start.args.seed, fair_prices(gateway.clone()))?)
+                let prices = fair_prices(gateway.clone());
+                let is_watched = is_watched(gateway.clone());
+                Some(Bots::start(&venue, ws, keys, start.args.seed, prices, is_watched)?)
             }
             _ => None,
         };
@@ -199,6 +215,7 @@ impl GatewayThread {
             stop,
             connections,
             bots,
+            generated_venues: start.generated_venues.clone(),
             demo,
             ed25519_key,
             contracts: state.contracts.values().map(|it| it.name.to_string()).collect(),
@@ -327,8 +344,16 @@ impl GatewayThread {
     /// Must be called periodically. Fails if the gateway has ended; [`GatewayThread::stop`] returns the reason.
     pub(super) fn supervise(&mut self) -> Result<()> {
         ensure!(!self.thread.is_finished(), "the gateway failed");
+        let Some(gateway) = self.gateway.upgrade() else { return Ok(()) };
         if let Some(bots) = &mut self.bots {
-            bots.adjust_rate(self.connections.all(), self.connections.open());
+            let subscribers = gateway.views().subscriber_count() as u64;
+            bots.adjust_rate(
+                self.connections.all(),
+                self.connections.open().saturating_sub(subscribers),
+            );
+        }
+        if let Some(venues) = &mut self.generated_venues {
+            venues.follow_views(&gateway.views().views.market);
         }
         Ok(())
     }

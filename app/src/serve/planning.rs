@@ -142,6 +142,9 @@ impl Startup<'_> {
             demo: demo.map(|demo| (demo, &self.demo_market)),
             mirrored,
             is_recorded: recorded_from.is_some(),
+            has_older_nodes: !self.is_single_node()
+                && state.rules.is_some_and(|rules| rules < protocol::rules::RULES_JOINT_PRICES),
+            is_single_node: self.is_single_node(),
             now: recorded_from.unwrap_or_else(node_link::now),
         };
         let (mut commands, books) = planner.plan();

@@ -20,6 +20,7 @@ use super::{certificate, demo, descriptors, publishing, web_ui};
 use crate::commands::load_with_names;
 use crate::feed::generated::expand_source;
 use crate::generated::symbols::{DemoMarket, Pair};
+use crate::generated::venues::GeneratedVenues;
 use crate::markets::Markets;
 use crate::{arguments, demo_account};
 
@@ -33,6 +34,8 @@ pub(super) struct Startup<'a> {
     pub(super) config: Config,
     pub(super) demo: Option<Config>,
     pub(super) demo_market: DemoMarket,
+    /// Set if a demo reads or mirrors a generated venue.
+    pub(super) generated_venues: Option<GeneratedVenues>,
     pub(super) admin_token: Option<String>,
     pub(super) page_token: Option<String>,
     /// Set if this node's log ends before the logs of the other nodes begin.
@@ -75,6 +78,9 @@ impl<'a> Startup<'a> {
         config.local.feed.sources.extend(markets.feed.iter().flat_map(|book| expand_source(book)));
         if args.demo && !config.is_given("limits.retention_bytes_max") {
             config.local.retention_bytes_max = demo::RETENTION_BYTES.into();
+        }
+        if args.demo && !args.no_bots {
+            demo::sync_rarely(&mut config);
         }
         if args.demo && !config.is_given("server.request_log") {
             config.local.gateway.logs_requests = true;
@@ -134,6 +140,7 @@ impl<'a> Startup<'a> {
             config,
             demo,
             demo_market,
+            generated_venues: None,
             admin_token,
             page_token,
             log_gap,

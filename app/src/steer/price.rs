@@ -84,14 +84,14 @@ fn public(client: &AdminClient, route: &str, symbol: &str) -> Result<Value> {
 fn target(text: &str, current: Option<Price>, tick: Price) -> Result<Price> {
     let expected =
         || format!("{text}: expected a price such as 59400, or a change such as -5% or +2%");
+    let on_tick = |price: Price| Price((price.0 + tick.0 / 2) / tick.0 * tick.0);
     if !text.trim_end().ends_with('%') {
-        return Price::parse(text.trim()).ok().with_context(expected);
+        return Price::parse(text.trim()).ok().map(on_tick).with_context(expected);
     }
     let factor = rate::signed(text).and_then(|change| SCALE.checked_add_signed(change));
     let factor = factor.filter(|factor| *factor > 0).with_context(expected)?;
     let current = current.context("the symbol has no price yet: give a price, not a change")?;
-    let exact = generator::scaled(current, Price(factor), Price(SCALE));
-    Ok(Price((exact.0 + tick.0 / 2) / tick.0 * tick.0))
+    Ok(on_tick(generator::scaled(current, Price(factor), Price(SCALE))))
 }
 
 /// Creates and funds the account. That fails from the second move on, and the move itself reports what is missing.

@@ -3,7 +3,6 @@
 //! They work in rounds, and send one request at a time to the WebSocket API of futures.
 
 use std::convert::Infallible;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use protocol::random::Random;
@@ -14,6 +13,7 @@ use tokio::sync::watch;
 
 use super::market::BotSymbol;
 use super::options::{BACK_OFF_MAX, BACK_OFF_MIN, BotOptions};
+use super::pace::{Pace, TAKER_SLOWDOWN};
 use crate::connection::{Connection, ConnectionError, stopped};
 
 const API_PATH: &str = "/ws-fapi/v1?returnRateLimits=false";
@@ -118,8 +118,13 @@ impl FuturesBot<'_> {
         connection.logon(self.credentials()).await?;
         let symbols = self.options.contracts.iter().filter(|it| it.is_usable());
         let mut books: Vec<Book<'_>> = symbols.map(Book::new).collect();
+        let pace =
+            Pace::of(self.options, if self.role == Role::Maker { 1 } else { TAKER_SLOWDOWN });
         loop {
-            for book in &mut books {
+            let round = *rounds;
+            for book in
+                books.iter_mut().filter(|book| pace.is_due(round, &book.symbol.symbol, true))
+            {
                 let outcome = match self.role {
                     Role::Maker => self.quote(ws, &mut connection, book).await,
                     Role::Taker => self.take(&mut connection, book).await,
@@ -134,13 +139,7 @@ impl FuturesBot<'_> {
                 let _ = opened.try_send(());
             }
             *rounds += 1;
-            // The slowdown is read again after each wait, so that a new client gets the full rate at once.
-            for waited in 1.. {
-                tokio::time::sleep(ROUND).await;
-                if waited >= self.options.slowdown.load(Ordering::Relaxed) {
-                    break;
-                }
-            }
+            tokio::time::sleep(ROUND).await;
         }
     }
 

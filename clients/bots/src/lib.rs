@@ -12,6 +12,7 @@ mod market;
 mod message;
 mod noise;
 mod options;
+mod pace;
 mod state;
 mod taker;
 mod trader;
@@ -20,7 +21,6 @@ mod trading;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use sdk::Endpoint;
@@ -28,7 +28,7 @@ use tokio::sync::watch;
 
 pub use connection::open_socket;
 pub use market::BotSymbol;
-pub use options::{BotOptions, FairPrices, Rates};
+pub use options::{BotOptions, FairPrices, IsWatched, Rates, unwatched};
 pub use trading::Tally;
 
 use connection::stopped;
@@ -36,6 +36,7 @@ use futures::Role;
 use maker::Maker;
 use noise::Noise;
 use options::{BACK_OFF_MAX, BACK_OFF_MIN};
+use pace::{Pace, TAKER_SLOWDOWN};
 use taker::Taker;
 use trader::Trader;
 use trading::Bot;
@@ -98,9 +99,9 @@ pub async fn run(
         Bot::new("noise", Noise::new(seed(1)), options.noise.clone(), &symbols, rates.noise);
     let mut taker =
         Bot::new("taker", Taker::new(seed(2)), options.taker.clone(), &symbols, rates.taker);
-    for slowdown in [&mut maker.slowdown, &mut noise.slowdown, &mut taker.slowdown] {
-        *slowdown = Arc::clone(&options.slowdown);
-    }
+    maker.pace = Pace::of(&options, 1);
+    noise.pace = Pace::of(&options, TAKER_SLOWDOWN);
+    taker.pace = Pace::of(&options, TAKER_SLOWDOWN);
     maker.opened = options.opened.clone();
     noise.polls_touches = true;
     taker.polls_touches = true;

@@ -85,6 +85,9 @@ impl Trader for Maker {
         let ladders = 2 * state.symbols.len();
         for _ in 0..ladders {
             self.cursor = (self.cursor + 1) % ladders;
+            if !state.is_due[self.cursor / 2] {
+                continue;
+            }
             let side = if self.cursor.is_multiple_of(2) { Side::Buy } else { Side::Sell };
             let intent = self.next_change(state, self.cursor / 2, side);
             if intent.is_some() {

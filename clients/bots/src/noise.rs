@@ -83,6 +83,9 @@ impl Trader for Noise {
 
     fn decide(&mut self, state: &BotState) -> Option<Intent> {
         let instrument = self.random.below(state.symbols.len() as u64) as usize;
+        if !state.is_due[instrument] {
+            return None;
+        }
         let open =
             state.own(instrument, Side::Buy).count() + state.own(instrument, Side::Sell).count();
         if open >= OPEN_MAX || self.random.chance(CANCEL_PERCENT, 100) {

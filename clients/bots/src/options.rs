@@ -31,6 +31,14 @@ impl Default for Rates {
 /// Returns the price around which the maker has to quote a symbol now. With `None` it keeps the last one.
 pub type FairPrices = Arc<dyn Fn(&str) -> Option<Price> + Send + Sync>;
 
+/// Returns whether somebody watches a symbol. The flag says that the contract of this name is meant.
+pub type IsWatched = Arc<dyn Fn(&str, bool) -> bool + Send + Sync>;
+
+/// For a caller that cannot tell the symbols apart.
+pub fn unwatched() -> IsWatched {
+    Arc::new(|_, _| false)
+}
+
 #[derive(Clone)]
 pub struct BotOptions {
     /// `ws://host:port` of each node of the venue. A bot whose node is down moves to the next.
@@ -44,8 +52,9 @@ pub struct BotOptions {
     pub taker: Credentials,
     pub seed: u64,
     pub rates: Rates,
-    /// The current slowdown factor; 1 is full speed. The caller may change it while the bots run.
+    /// The slowdown factor in symbols that nobody watches; 1 is full speed. The caller may change it while the bots run.
     pub slowdown: Arc<AtomicU64>,
+    pub is_watched: IsWatched,
     /// Levels of the market maker per side, at most [`LEVELS_MAX`](super::LEVELS_MAX).
     pub levels: u64,
     /// Large orders of the market maker behind those levels, per side, at most

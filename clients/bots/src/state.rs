@@ -97,6 +97,8 @@ pub(super) struct BotState {
     initial_inventory: BTreeMap<String, Amount>,
     /// By instrument.
     pub(super) touches: Vec<Option<Touch>>,
+    /// By instrument: whether the bot may act on it in this tick.
+    pub(super) is_due: Vec<bool>,
     next_number: u64,
 }
 
@@ -104,6 +106,7 @@ impl BotState {
     pub(super) fn new(symbols: Vec<BotSymbol>) -> BotState {
         BotState {
             touches: vec![None; symbols.len()],
+            is_due: vec![true; symbols.len()],
             symbols,
             orders: BTreeMap::new(),
             balances: BTreeMap::new(),

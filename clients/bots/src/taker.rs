@@ -30,6 +30,9 @@ impl Trader for Taker {
 
     fn decide(&mut self, state: &BotState) -> Option<Intent> {
         let instrument = self.random.below(state.symbols.len() as u64) as usize;
+        if !state.is_due[instrument] {
+            return None;
+        }
         let symbol = state.symbols.get(instrument)?;
         let touch = (*state.touches.get(instrument)?)?;
         let side = state.biased_side(instrument, &mut self.random);

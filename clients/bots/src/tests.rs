@@ -275,7 +275,8 @@ fn options(ws: &str) -> BotOptions {
         taker: credentials("taker"),
         seed: 1,
         rates: Rates::default(),
-        slowdown: std::sync::Arc::default(),
+        slowdown: Arc::default(),
+        is_watched: crate::unwatched(),
         levels: LEVELS,
     }
 }

@@ -2,8 +2,6 @@
 //! and events to the bot's state.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
@@ -14,6 +12,7 @@ use tokio::time::MissedTickBehavior;
 
 use super::market::BotSymbol;
 use super::message::{self, ErrorBody, Incoming};
+use super::pace::Pace;
 use super::state::{BotState, Intent, Phase};
 use super::trader::Trader;
 use crate::connection::{Connection, ConnectionError};
@@ -85,6 +84,8 @@ struct ConnectionState {
     tick: u64,
     allowance: u64,
     paused_until: u64,
+    /// The tick from which the best prices are requested again.
+    touches_due: u64,
     rejections_in_a_row: u32,
     /// The tick at which the filters are read next. `None` until an order fails one, which means that an operator
     /// may have changed it.
@@ -100,7 +101,7 @@ pub(super) struct Bot<T> {
     pub(super) state: BotState,
     /// Requests per second.
     rate: u64,
-    pub(super) slowdown: Arc<AtomicU64>,
+    pub(super) pace: Pace,
     /// Whether it requests the best prices once a second.
     pub(super) polls_touches: bool,
     /// Notified when its opening orders are placed.
@@ -123,7 +124,7 @@ impl<T: Trader> Bot<T> {
             credentials,
             state: BotState::new(symbols.to_vec()),
             rate: u64::from(rate),
-            slowdown: Arc::new(AtomicU64::new(1)),
+            pace: Pace::default(),
             polls_touches: false,
             opened: None,
             tally: Tally::default(),
@@ -238,9 +239,13 @@ impl<T: Trader> Bot<T> {
         connection_state.tick += 1;
         connection_state.check_timeout()?;
         self.trader.tick();
+        let tick = connection_state.tick;
+        let BotState { symbols, is_due, .. } = &mut self.state;
+        for (symbol, is_due) in symbols.iter().zip(is_due) {
+            *is_due = self.trader.is_behind() || self.pace.is_due(tick, &symbol.symbol, false);
+        }
         // The allowance is capped, so that a stall is not followed by a burst.
-        let slowdown = self.slowdown.load(Ordering::Relaxed).max(1);
-        let per_tick = self.rate * TICK_MS / slowdown;
+        let per_tick = self.rate * TICK_MS;
         connection_state.allowance =
             (connection_state.allowance + per_tick).min(per_tick.max(REQUEST_COST) * 2);
         if self.trader.is_behind() {
@@ -254,7 +259,9 @@ impl<T: Trader> Bot<T> {
             self.request(("exchangeInfo", SentRequest::Filters), connection_state, connection)
                 .await?;
         }
-        if self.polls_touches && connection_state.tick % (TOUCH_TICKS * slowdown) == 1 {
+        let is_active = self.state.is_due.contains(&true);
+        if self.polls_touches && is_active && tick >= connection_state.touches_due {
+            connection_state.touches_due = tick + TOUCH_TICKS;
             self.request(("ticker.book", SentRequest::Touches), connection_state, connection)
                 .await?;
         }

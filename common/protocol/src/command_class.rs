@@ -1,7 +1,7 @@
 //! The classification of commands. Each match names every command, so a new one cannot be forgotten.
 
 use crate::command::{Command, MassCancel};
-use crate::{AccountId, MassCancelCause};
+use crate::{AccountId, InstrumentId, MassCancelCause};
 
 enum Class {
     /// It places an order, or may give one another price or a larger quantity.
@@ -98,6 +98,21 @@ impl Command {
             | Command::SetPriceModel(_)
             | Command::DefineAsset(_)
             | Command::SkipOrderIds(_) => Class::Control,
+        }
+    }
+
+    /// The instrument on which the command places a new order. A change of an order is none.
+    pub const fn places_order_on(&self) -> Option<InstrumentId> {
+        match self {
+            Command::NewOrder(command) => Some(command.request.instrument),
+            Command::NewOrderWithTerms(command) => Some(command.request.instrument),
+            Command::CancelReplace(command) => Some(command.request.instrument),
+            Command::NewOrderList(command) => Some(command.instrument),
+            Command::NewContractOrder(command) => Some(command.request.instrument),
+            Command::NewAlgoOrder(command) => Some(command.request.instrument),
+            Command::ContractOrderWithOptions(command) => Some(command.plain.request.instrument),
+            Command::AlgoOrderWithOptions(command) => Some(command.plain.request.instrument),
+            _ => None,
         }
     }
 

@@ -1,9 +1,11 @@
 //! Plays generated prices on the real clock (docs/internals/decisions/generated-market.md).
 //!
-//! A symbol that is in use gets a trade each second. Any other gets the four prices of its candle once a minute. A
-//! price depends only on the time, so every gateway plays what its own clients read, and needs no leader for that.
+//! A symbol that is in use gets a trade each second. Any other gets the four prices of its candle once a minute, and
+//! before a new order. A price depends only on the time, so every gateway plays what its own clients use, and needs no
+//! leader for that.
 
 use std::collections::{BTreeSet, HashMap};
+use std::ops::Range;
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,10 +14,12 @@ use gateway_core::gateway::Gateway;
 use gateway_core::state::{ViewCore, Views};
 use generator::PricePath;
 use marketdata::{Contract, Instrument};
+use parking_lot::Mutex;
 use protocol::futures::{PriceMode, SetContractPrices, SettleFunding};
+use protocol::price_model::PriceModel;
 use protocol::synthetic::{BookShape, PlayTrades, SourcePoint};
 use protocol::{
-    Command, Envelope, InstrumentId, InstrumentStatus, Price, Quantity, SECOND_NS, Stamp,
+    Command, Envelope, InstrumentId, InstrumentStatus, MINUTE_NS, Price, Quantity, SECOND_NS, Stamp,
 };
 use tokio::time::MissedTickBehavior;
 
@@ -28,9 +32,19 @@ const AHEAD_OF_LOG_MAX_NS: u64 = SECOND_NS * 11 / 10;
 /// The best level of a book has the volume of this many average seconds.
 const DEPTH_SECONDS: u64 = 3;
 const OPENING_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most missed funding payments that one contract makes in a second.
+const PAYMENTS_MAX: usize = 100;
 
 pub(crate) async fn play(gateway: Arc<Gateway>) {
     let mut schedule = Schedule::default();
+    let progress = Arc::clone(&schedule.progress);
+    gateway.shared.missed_prices.get_or_init(|| {
+        Box::new(move |instrument, now| {
+            let missed =
+                progress.lock().get_mut(&instrument).and_then(|known| known.take_missed(now));
+            missed.map_or(Vec::new(), |(path, seconds)| trades(instrument, &path, seconds))
+        })
+    });
     let mut checks = tokio::time::interval(CHECK_INTERVAL);
     checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -58,12 +72,17 @@ pub(crate) async fn play(gateway: Arc<Gateway>) {
     }
 }
 
-/// Blocks until all generated markets have a book, or for two seconds.
+/// Blocks until all generated markets have a current book, or for two seconds.
 pub fn wait_for_books(gateway: &Gateway) {
     let began = Instant::now();
     let is_waiting = || {
         let core = gateway.views();
-        generated_books(&core.views).any(|instrument| !instrument.depth.has_synthetic_book())
+        let is_old = |instrument: &Instrument| {
+            instrument.definition.status == InstrumentStatus::Trading
+                && instrument.candles.latest().0 + MINUTE_NS < core.views.stamp.0
+        };
+        generated_books(&core.views)
+            .any(|instrument| !instrument.depth.has_synthetic_book() || is_old(instrument))
     };
     while gateway.options.plays_generated_markets
         && gateway.shared.check_is_primary().is_ok()
@@ -85,10 +104,39 @@ pub(crate) fn now(core: &ViewCore) -> Stamp {
     core.now().clamp(stamp, Stamp(stamp.0.saturating_add(AHEAD_OF_LOG_MAX_NS)))
 }
 
+/// How far an instrument has been played.
+struct Progress {
+    /// The stored model, and its prices with the current filters.
+    model: PriceModel,
+    path: PricePath,
+    /// The second for which this gateway has last sent an update, and that of the newest trade.
+    sent: u64,
+    traded: u64,
+}
+
+impl Progress {
+    /// The seconds up to this one that have not been played. Prices from before a trade, a move or this minute would
+    /// be out of place.
+    fn seconds_until(&self, second: u64) -> Range<u64> {
+        let first = (self.sent.max(self.traded) + 1).max(self.model.time.0 / SECOND_NS);
+        first.clamp(second - second % 60, second)..second + 1
+    }
+
+    fn take_missed(&mut self, now: Stamp) -> Option<(PricePath, Range<u64>)> {
+        let second = now.0 / SECOND_NS;
+        if self.sent.max(self.traded) >= second {
+            return None;
+        }
+        let seconds = self.seconds_until(second);
+        self.sent = second;
+        Some((self.path, seconds))
+    }
+}
+
 #[derive(Default)]
 struct Schedule {
-    /// The second for which each instrument's last update was sent.
-    sent: HashMap<InstrumentId, u64>,
+    /// The order threads use it too.
+    progress: Arc<Mutex<HashMap<InstrumentId, Progress>>>,
     /// The instruments with open orders, and the second in which they were collected.
     with_orders: BTreeSet<InstrumentId>,
     collected: u64,
@@ -104,17 +152,28 @@ impl Schedule {
             self.with_orders =
                 accounts.flat_map(|account| account.instruments_with_orders()).collect();
         }
-        let mut due = Vec::new();
-        for instrument in generated_books(&core.views) {
-            if self.sent.get(&instrument.id) != Some(&second)
-                && self.is_due(instrument, second, core)
-                && let Some(update) = Update::of(instrument, now)
-            {
-                self.sent.insert(instrument.id, second);
-                due.push(update);
+        let updates = generated_books(&core.views);
+        updates.filter_map(|instrument| self.take_update(instrument, now, core)).collect()
+    }
+
+    fn take_update(&self, instrument: &Instrument, now: Stamp, core: &ViewCore) -> Option<Update> {
+        let second = now.0 / SECOND_NS;
+        let model = instrument.price_model.as_ref()?.model;
+        let traded = instrument.candles.latest().0 / SECOND_NS;
+        let mut all = self.progress.lock();
+        let mut sent = 0;
+        // An instrument with a new model is always due.
+        if let Some(known) = all.get_mut(&instrument.id).filter(|known| known.model == model) {
+            known.traded = traded;
+            sent = known.sent;
+            if sent == second || !self.is_due(instrument, second, core) {
+                return None;
             }
         }
-        due
+        let progress = Progress { model, path: instrument.price_path()?, sent, traded };
+        let update = Update::of(instrument, &progress, now);
+        all.insert(instrument.id, Progress { sent: second, ..progress });
+        Some(update)
     }
 
     fn is_due(&self, instrument: &Instrument, second: u64, core: &ViewCore) -> bool {
@@ -128,13 +187,12 @@ impl Schedule {
         let has_missed_minute = (second + 1) / 60 > (last_trade.0 / SECOND_NS + 1) / 60;
         let has_positions =
             instrument.contract.as_ref().is_some_and(|terms| !terms.positions.is_empty());
-        let mut publishers = core.market_data_publishers.each();
         has_moved
             || has_missed_minute
             || has_positions
             || self.with_orders.contains(&instrument.id)
             || core.price_readers.is_read(instrument.id)
-            || publishers.any(|api| api.has_subscribers_of(instrument.id, &core.views.market))
+            || core.has_subscribers_of(instrument.id)
     }
 }
 
@@ -143,40 +201,45 @@ struct Update {
     instrument: InstrumentId,
     path: PricePath,
     /// Empty while the instrument does not trade.
-    seconds: std::ops::Range<u64>,
+    seconds: Range<u64>,
     of_contract: Vec<Command>,
 }
 
 impl Update {
-    fn of(instrument: &Instrument, now: Stamp) -> Option<Update> {
-        let path = instrument.price_path()?;
+    fn of(instrument: &Instrument, progress: &Progress, now: Stamp) -> Update {
+        let path = progress.path;
         let is_new = !instrument.depth.has_synthetic_book();
         let second = now.0 / SECOND_NS;
-        let last_trade = instrument.candles.latest().0 / SECOND_NS;
         // Another gateway has played this second.
-        let is_played = last_trade >= second && instrument.last_price() == Some(path.price(now));
+        let is_played =
+            progress.traded >= second && instrument.last_price() == Some(path.trade(now).price);
         let is_halted = instrument.definition.status != InstrumentStatus::Trading;
-        // Prices from before a trade, a move or this minute would be out of place.
-        let first = (last_trade + 1).max(path.model().time.0 / SECOND_NS).max(second - second % 60);
-        let end = if !is_new && (is_played || is_halted) { 0 } else { second + 1 };
+        let is_left_out = !is_new && (is_played || is_halted);
         let of_contract = instrument.contract.as_deref();
-        Some(Update {
+        let of_contract = of_contract.map(|contract| funding(contract, &path, is_new, now));
+        Update {
             instrument: instrument.id,
             path,
-            seconds: first.min(second)..end,
-            of_contract: of_contract.map_or(Vec::new(), |contract| funding(contract, is_new, now)),
-        })
+            seconds: if is_left_out { 0..0 } else { progress.seconds_until(second) },
+            of_contract: of_contract.unwrap_or_default(),
+        }
     }
 
     fn into_commands(self) -> impl Iterator<Item = Command> {
-        let trades = self.seconds.map(|second| self.path.trade(Stamp(second * SECOND_NS)));
-        let points = summary(&Vec::from_iter(trades), self.path.model().step);
-        let depth = self.path.model().volume_per_second.0.saturating_mul(DEPTH_SECONDS);
-        let shape = BookShape { depth: Quantity(depth).min(Quantity::MAX), ..BookShape::default() };
-        let played =
-            Vec::from_iter(PlayTrades::parts(self.instrument, shape, &points).map(Command::from));
-        self.of_contract.into_iter().chain(played)
+        self.of_contract.into_iter().chain(trades(self.instrument, &self.path, self.seconds))
     }
+}
+
+fn trades(instrument: InstrumentId, path: &PricePath, seconds: Range<u64>) -> Vec<Command> {
+    let PriceModel { tick, step, volume_per_second, .. } = *path.model();
+    let trades = seconds.map(|second| path.trade(Stamp(second * SECOND_NS)));
+    let points = summary(&Vec::from_iter(trades), step);
+    let Some(last) = points.last() else { return Vec::new() };
+    let usual = BookShape::default();
+    let depth = u128::from(volume_per_second.0) * u128::from(DEPTH_SECONDS);
+    let depth = usual.depth_for_tick(depth, last.price, tick).min(Quantity::MAX.0.into());
+    let shape = BookShape { depth: Quantity(depth as u64), ..usual };
+    PlayTrades::parts(instrument, shape, &points).map(Command::from).collect()
 }
 
 /// Reduces trades to the first, the lowest, the highest and the last one, with the same volume.
@@ -199,14 +262,25 @@ fn summary(trades: &[SourcePoint], step: Quantity) -> Vec<SourcePoint> {
     points
 }
 
-/// The engine leaves the mark and the funding of a mirror to its source. Here the mark follows the trades.
-fn funding(contract: &Contract, is_new: bool, now: Stamp) -> Vec<Command> {
+/// The engine leaves the mark and the funding of a mirror to its source. Here the mark follows the trades. A payment
+/// that was missed while the exchange was stopped is made at the generated price of its time.
+fn funding(contract: &Contract, path: &PricePath, is_new: bool, now: Stamp) -> Vec<Command> {
     let envelope = Envelope::INTERNAL;
     let instrument = contract.instrument;
-    let (time, next_funding) = contract.definition.funding_times(now);
-    let is_due = contract.next_funding <= now;
     let rate = contract.funding_rate;
-    let payment = SettleFunding { envelope, instrument, time, rate, mark: Price::ZERO };
+    let mut commands = Vec::new();
+    let mut next_funding = contract.next_funding;
+    // Without a generated book, the contract had another market or none, so it has missed nothing.
+    if is_new || next_funding == Stamp(0) {
+        next_funding = next_funding.max(contract.definition.funding_times(now).0);
+    }
+    while next_funding <= now && commands.len() < PAYMENTS_MAX {
+        let (time, next) = contract.definition.funding_times(next_funding);
+        let is_missed = time.0 + MINUTE_NS < now.0;
+        let mark = if is_missed { path.price(time) } else { Price::ZERO };
+        commands.push(SettleFunding { envelope, instrument, time, rate, mark }.into());
+        next_funding = next;
+    }
     let prices = SetContractPrices {
         envelope,
         instrument,
@@ -217,6 +291,8 @@ fn funding(contract: &Contract, is_new: bool, now: Stamp) -> Vec<Command> {
         funding_rate: contract.definition.funding_rate,
         next_funding,
     };
-    let payment = is_due.then(|| payment.into());
-    payment.into_iter().chain((is_due || is_new).then(|| prices.into())).collect()
+    if is_new || !commands.is_empty() {
+        commands.push(prices.into());
+    }
+    commands
 }

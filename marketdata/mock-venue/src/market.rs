@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use generator::{GeneratedCandle, Listing, PricePath};
+use generator::{GeneratedCandle, Listing, PricePath, RECORDED_ORIGIN, RECORDED_SERIES};
 use marketdata::Interval;
 use protocol::hash::hash_bytes;
 use protocol::instrument::{AssetName, Symbol};
@@ -15,10 +15,12 @@ use protocol::{
     InstrumentDefinition, MILLISECOND_NS, Price, Quantity, SCALE, SECOND_NS, Side, Stamp,
 };
 
+use crate::followed::FollowedPrices;
+
 /// The book changes once in each step. The number of the step since 1970 is the id of that update.
 pub const STEP_NS: u64 = 100 * MILLISECOND_NS;
 /// 2025-01-01, when each symbol has the generator's starting price.
-pub const ORIGIN: Stamp = Stamp(1_735_689_600 * SECOND_NS);
+pub const ORIGIN: Stamp = RECORDED_ORIGIN;
 
 const SEED: u64 = 7;
 const QUOTES: [&str; 7] = ["USDT", "USDC", "FDUSD", "EUR", "BTC", "ETH", "BNB"];
@@ -56,9 +58,10 @@ pub struct Trade {
 #[derive(Debug, Clone)]
 pub struct Market {
     pub(crate) api: Api,
-    pub(crate) definition: InstrumentDefinition,
+    pub definition: InstrumentDefinition,
     pub(crate) listing: Listing,
     path: PricePath,
+    followed: Option<&'static FollowedPrices>,
     seed: u64,
     /// A multiple of the tick.
     spacing: u64,
@@ -88,6 +91,7 @@ impl Market {
         let [base, quote] = [AssetName::new(base).ok()?, AssetName::new(quote).ok()?];
         let mut definition = InstrumentDefinition::open(Symbol::new(symbol).ok()?, base, quote);
         definition.reference_price = listing.price;
+        definition.filters.price.tick = listing.tick;
         definition.filters.lot_size.step = listing.step;
         let model = PriceModel {
             seed: SEED,
@@ -103,12 +107,21 @@ impl Market {
         };
         Some(Market {
             api,
-            path: PricePath::new(model, &definition),
+            path: PricePath::new(model.in_series(RECORDED_SERIES), &definition),
+            followed: None,
             seed: hash_bytes(symbol.as_bytes(), api as u64),
             spacing: (listing.price.0 / SPACING_DIVISOR / listing.tick.0).max(1) * listing.tick.0,
             definition,
             listing,
         })
+    }
+
+    pub(crate) fn following(self, followed: Option<&'static FollowedPrices>) -> Market {
+        Market { followed, ..self }
+    }
+
+    fn path_at(&self, time: Stamp) -> PricePath {
+        self.followed.and_then(|prices| prices.at(self.symbol(), time)).unwrap_or(self.path)
     }
 
     pub(crate) fn symbol(&self) -> &str {
@@ -120,22 +133,24 @@ impl Market {
         Random::new(hash_bytes(words.as_flattened(), self.seed))
     }
 
-    /// The second venue differs from the first by up to two levels.
-    pub(crate) fn best_bid(&self, step: u64) -> Price {
+    /// The best prices enclose the generator's exact price, so a taker cannot earn from them. At the second venue
+    /// each is up to two levels further away.
+    fn best_prices(&self, step: u64) -> [u64; 2] {
         let time = Stamp(step * STEP_NS);
-        let price = self.path.price(time);
-        if self.api == Api::Binance {
-            return price;
-        }
         let tick = self.listing.tick.0;
-        let ticks_max = 2 * self.spacing / tick;
-        let ticks = self.random(Purpose::Offset, time.0 / SECOND_NS, 0).between(0, 2 * ticks_max);
-        Price((price.0 + ticks * tick).saturating_sub(ticks_max * tick).max(tick))
+        let bid = self.path_at(time).bid(time).0;
+        let ticks_max = if self.api == Api::Binance { 0 } else { 2 * self.spacing / tick };
+        let mut random = self.random(Purpose::Offset, time.0 / SECOND_NS, 0);
+        let [below, above] = [(); 2].map(|()| random.between(0, ticks_max) * tick);
+        [bid.saturating_sub(below).max(tick), bid + tick + above]
+    }
+
+    pub(crate) fn best_bid(&self, step: u64) -> Price {
+        Price(self.best_prices(step)[0])
     }
 
     pub fn book(&self, step: u64) -> Book {
-        let bid = self.best_bid(step).0;
-        let ask = bid + self.listing.tick.0;
+        let [bid, ask] = self.best_prices(step);
         let below = (1..=(bid - 1) / self.spacing).rev().map(|line| line * self.spacing);
         let above = (ask / self.spacing + 1..).map(|line| line * self.spacing);
         let level = |side, price| (Price(price), self.size(side, price, step));
@@ -190,11 +205,11 @@ impl Market {
         }
         let mut random = self.random(Purpose::Trade, step, 0);
         let taker = random.pick(Side::ALL);
-        let spread = if taker == Side::Buy { self.listing.tick.0 } else { 0 };
+        let [bid, ask] = self.best_prices(step - 1);
         Some(Trade {
             id: step / STEPS_PER_TRADE,
             taker,
-            price: Price(self.best_bid(step - 1).0 + spread),
+            price: Price(if taker == Side::Buy { ask } else { bid }),
             quantity: self.part_of_volume(random.between(10_000, 390_000)),
         })
     }
@@ -210,7 +225,8 @@ impl Market {
         let earlier = |open: &Stamp| Some(interval.open_time(Stamp(open.0.checked_sub(1)?), 0));
         let opens = std::iter::successors(Some(interval.open_time(end.min(now), 0)), earlier);
         let opens = opens.take_while(|open| *open >= ORIGIN).take(count);
-        let candle = |open| (open, self.path.candle(open, interval.next_open(open, 0).min(now)));
+        let path = self.path_at(now);
+        let candle = |open| (open, path.candle(open, interval.next_open(open, 0).min(now)));
         let mut candles = Vec::from_iter(opens.map(candle));
         candles.reverse();
         candles

@@ -17,6 +17,7 @@ use protocol::{MILLISECOND_NS, Stamp};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
+use crate::followed::FollowedPrices;
 use crate::market::{Api, Market, STEP_NS};
 use crate::recording::Subscription;
 use crate::{binance, bitget};
@@ -32,6 +33,7 @@ pub struct ServerOptions {
     /// How late its data is, as on a long way.
     pub delay: Duration,
     pub has_candles: bool,
+    pub followed: Option<&'static FollowedPrices>,
 }
 
 /// A running server. It stops when this is dropped.
@@ -105,7 +107,7 @@ fn respond(options: ServerOptions, uri: &Uri) -> Result<Value, &'static str> {
     }
     let api = if uri.path().starts_with("/api/v2/") { Api::Bitget } else { Api::Binance };
     let symbol = parameter(uri, "symbol").unwrap_or_default();
-    let market = Market::new(api, symbol).ok_or(UNKNOWN_SYMBOL)?;
+    let market = Market::new(api, symbol).ok_or(UNKNOWN_SYMBOL)?.following(options.followed);
     let now = options.now();
     let step = now.0 / STEP_NS;
     let number = |name| parameter(uri, name).and_then(|text| text.parse::<u64>().ok());
@@ -154,7 +156,7 @@ async fn stream_of_binance(
     let streams = parameter(&uri, "streams").unwrap_or_default().split('/');
     let symbols = streams.filter_map(|stream| stream.strip_suffix("@depth@100ms"));
     let markets = symbols.filter_map(|symbol| Market::new(Api::Binance, &symbol.to_uppercase()));
-    markets.for_each(|market| connection.subscribe(market));
+    markets.for_each(|market| connection.subscribe(market.following(options.followed)));
     upgrade.on_upgrade(|socket| async { drop(connection.serve(socket).await) })
 }
 
@@ -222,6 +224,7 @@ impl Connection {
             let Some(market) = Market::new(Api::Bitget, symbol) else {
                 return json!({ "event": "error", "arg": argument, "code": 30001, "msg": UNKNOWN_SYMBOL });
             };
+            let market = market.following(self.options.followed);
             let snapshot = bitget::snapshot(&market, self.step);
             self.subscribe(market);
             snapshot

@@ -17,6 +17,8 @@ use methods::{Kind, Method};
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
 
+use gateway_core::state::limits::LimitScope;
+
 use crate::api::Api;
 use crate::console;
 use crate::credentials::{Credentials, session_key};
@@ -41,6 +43,7 @@ struct Query {
     now: Stamp,
     caller: Option<Caller>,
     is_socket: bool,
+    scope: LimitScope,
     /// The copy of the views that a `lag` fault rule has selected.
     stale: Option<u64>,
     reply: Reply,
@@ -80,8 +83,18 @@ pub(crate) fn submit(
     if endpoint.method.kind() == Kind::PriceQuery && host.is_fenced() {
         return Err(ApiError::fenced());
     }
-    let mut query =
-        Query { endpoint, params, unit, now, caller, is_socket, stale, reply: reply(), used };
+    let mut query = Query {
+        endpoint,
+        params,
+        unit,
+        now,
+        caller,
+        is_socket,
+        scope: api.table.scope,
+        stale,
+        reply: reply(),
+        used,
+    };
     let Some((cluster, caller)) = host.cluster.as_ref().zip(caller).filter(|_| is_account_data)
     else {
         query.reply.on_socket().into_iter().for_each(|it| it.pause_reading(true));
@@ -190,10 +203,11 @@ impl Query {
         let Some(symbols) = named else { return core.price_readers.note_all() };
         let market = &core.views.market;
         for symbol in symbols.split(['[', '"', ',', ']']) {
-            let contract = market.contract_by_symbol(symbol).map(|(instrument, _)| instrument);
-            for instrument in market.by_symbol(symbol).into_iter().chain(contract) {
-                core.price_readers.note(instrument.id);
-            }
+            let instrument = match self.scope {
+                LimitScope::Spot => market.by_symbol(symbol),
+                LimitScope::Futures => market.contract_by_symbol(symbol).map(|(found, _)| found),
+            };
+            instrument.into_iter().for_each(|instrument| core.price_readers.note(instrument.id));
         }
     }
 

@@ -94,6 +94,10 @@ impl MarketDataPublisher for Streams {
     ) -> bool {
         self.has_streams_of(instrument, market)
     }
+
+    fn subscriber_count(&self) -> usize {
+        self.connections.values().filter(|connection| !connection.names.is_empty()).count()
+    }
 }
 
 impl FeedPublisher for Streams {

@@ -159,6 +159,14 @@ impl OrderCore {
         if is_too_many || must_wait {
             return Err(Failure::Busy);
         }
+        if let Some(missed_prices) = shared.missed_prices.get()
+            && let Some(instrument) = command.places_order_on()
+        {
+            for mut prices in missed_prices(instrument, self.state.now()) {
+                *prices.envelope_mut() = NO_REQUEST;
+                self.link.send(&mut prices).map_err(|RingFull| Failure::Busy)?;
+            }
+        }
         // This thread may lag behind another node, so the engine rejects commands that were checked against old
         // keys. The lock keeps other threads' acknowledgments from coming between this one and its command.
         let acknowledges = host.cluster.is_some() && rules_version >= RULES_OPERATIONS;

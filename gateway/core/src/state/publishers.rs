@@ -24,6 +24,11 @@ pub trait MarketDataPublisher: Send {
 
     /// Whether a client subscribes to this instrument's market data.
     fn has_subscribers_of(&self, instrument: InstrumentId, market: &Market) -> bool;
+
+    /// The number of connections that only receive market data.
+    fn subscriber_count(&self) -> usize {
+        0
+    }
 }
 
 /// Sends the books of other venues from the view thread.

@@ -1,11 +1,11 @@
 //! The state that all threads of a gateway share. Each of its locks is held only for a moment.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::{Mutex, MutexGuard};
 use protocol::command::ClientOrderId;
-use protocol::{Sequence, Stamp};
+use protocol::{Command, InstrumentId, Sequence, Stamp};
 use status::SiteRole;
 use tokio::sync::Semaphore;
 
@@ -23,6 +23,9 @@ use crate::secret_filter::SECRETS;
 /// The most order-by-order snapshots that are encoded at a time.
 const SNAPSHOTS_MAX: usize = 64;
 
+/// Returns the commands that bring an instrument's generated prices up to this time.
+type MissedPrices = Box<dyn Fn(InstrumentId, Stamp) -> Vec<Command> + Send + Sync>;
+
 pub struct SharedState {
     pub options: Options,
     pub host: Arc<Host>,
@@ -36,6 +39,8 @@ pub struct SharedState {
     pub audit_trail_permit: Arc<Semaphore>,
     /// One permit for each order-by-order snapshot that is being encoded.
     pub snapshot_permits: Arc<Semaphore>,
+    /// Set if this gateway plays generated markets. A symbol that nobody uses is played only once a minute.
+    pub missed_prices: OnceLock<MissedPrices>,
     /// The change of API keys that this gateway has last acknowledged to the engine.
     pub(super) keys_acknowledged: Mutex<Sequence>,
     pub(super) request_ids: Mutex<RequestIds>,
@@ -71,6 +76,7 @@ impl SharedState {
         });
         Ok(SharedState {
             history: None,
+            missed_prices: OnceLock::new(),
             latency: Arc::new(Latency::new(since, stage_times, options.traced_orders)),
             console: Console::default(),
             request_log: RequestLog::new(&options),

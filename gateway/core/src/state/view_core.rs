@@ -66,6 +66,17 @@ pub struct ViewCore {
 }
 
 impl ViewCore {
+    /// Whether a client of any API subscribes to this instrument's market data.
+    pub fn has_subscribers_of(&self, instrument: protocol::InstrumentId) -> bool {
+        let mut publishers = self.market_data_publishers.each();
+        publishers.any(|api| api.has_subscribers_of(instrument, &self.views.market))
+    }
+
+    /// The number of connections that only receive market data.
+    pub fn subscriber_count(&self) -> usize {
+        self.market_data_publishers.each().map(|api| api.subscriber_count()).sum()
+    }
+
     /// The views and `link` are at this position of the event log.
     pub fn new(
         shared: Arc<SharedState>,

@@ -1,6 +1,7 @@
 //! Tests of markets with generated prices, and of the commands that steer them.
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{DAY_MS, Trader, rows, units};
 use super::child::{Server, Setting, command};
@@ -108,4 +109,47 @@ fn a_still_price_moves_by_trading_and_deposits_show_in_the_wallet_routes() {
     let wallets = owner.get("/sapi/v1/asset/wallet/balance", &[("quoteAsset", "USDT")]);
     assert_eq!([&wallets[0]["balance"], &wallets[1]["balance"]], ["298", "6000"]);
     assert_eq!(owner.get("/sapi/v1/asset/wallet/balance", &[])[1]["balance"], "0.1");
+}
+
+#[test]
+fn a_large_move_leaves_a_book() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::demo(folder.path());
+    let server = setting.start();
+    for target in [450, 9_000] {
+        steer(&setting, &["move", "ETHUSDT", &target.to_string()]).unwrap();
+        let book = get(&server, "/api/v3/ticker/bookTicker?symbol=ETHUSDT");
+        assert_near(units(&book["bidPrice"]).max(units(&book["askPrice"])), target * UNIT);
+    }
+}
+
+#[test]
+fn a_start_with_a_mirror_leaves_the_generated_past_and_its_price_level() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::demo(folder.path());
+    let server = setting.start();
+    steer(&setting, &["move", "BTCUSDT", "30000"]).unwrap();
+    server.stop();
+    let mirroring = Setting::demo(folder.path()).with(&["--mirror", "generated-a:BTCUSDT"]).start();
+    let book = || get(&mirroring, "/api/v3/ticker/bookTicker?symbol=BTCUSDT");
+    until("the mirrored book", || units(&book()["bidPrice"]) > 0);
+    assert_near(units(&book()["bidPrice"]), 30_000 * UNIT);
+    mirroring.stop();
+    let server = setting.start();
+    let days = get(&server, "/api/v3/klines?symbol=BTCUSDT&interval=1d&limit=1000");
+    assert_eq!(rows(&days).len(), 1_000);
+    assert_near(units(&days[999][4]), price(&server, "/api/v3", "BTCUSDT"));
+}
+
+#[test]
+fn a_new_asset_brings_a_plausible_balance() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::demo(folder.path()).with(&["--symbols", "SOLUSDT,PEPEUSDT"]).start();
+    let account = Trader::new(&server, &server.demo_key("A")).get("/api/v3/account", &[]);
+    for asset in ["SOL", "PEPE"] {
+        let balance = rows(&account["balances"]).iter().find(|row| row["asset"] == asset).unwrap();
+        let value =
+            units(&balance["free"]) / UNIT * price(&server, "/api/v3", &format!("{asset}USDT"));
+        assert!((90_000..2_000_000).contains(&(value / UNIT)), "{balance}");
+    }
 }
