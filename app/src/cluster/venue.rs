@@ -35,9 +35,13 @@ impl Venue {
         Ok(venue)
     }
 
-    pub(crate) fn add_market(&mut self, market: &DemoMarket) -> Result<()> {
+    /// The accounts of an existing folder get only the assets of the symbols that the command line names.
+    pub(crate) fn add_market(&mut self, market: &DemoMarket, is_new_folder: bool) -> Result<()> {
         market.add_to(&mut self.0)?;
-        for Instrument { definition, contract, .. } in market.configuration()?.venue.instruments {
+        let named = market.named_symbols();
+        let mut funded = market.configuration()?.venue.instruments;
+        funded.retain(|known| is_new_folder || named.contains(known.definition.symbol.as_str()));
+        for Instrument { definition, contract, .. } in funded {
             let [base, quote] = generated_funds(&definition);
             if contract.is_some() {
                 self.add_funds(definition.quote.as_str(), DEMO_WALLET_FUNDS);
