@@ -45,9 +45,9 @@ def test_one_strategy_trades_live_and_in_a_backtest(terminal):
             recorder.send_signal(signal.SIGINT)
             assert recorder.wait() == 0
 
-    printed = terminal.run(BACKTEST)
+    printed = terminal.run(BACKTEST.replace("btcusdt.gz", "binance.gz"))
     assert [it.split()[0] for it in printed.splitlines() if "FILLED at" in it] == ["BUY", "SELL"]
     assert "Mode: lockstep" in printed
-    run(*shlex.split(STUDY), **where)
+    run(*shlex.split(STUDY.replace("btcusdt.gz", "binance.gz")), **where)
     ratios = [float(it["obi_5"] or 0) for it in csv.DictReader((terminal.folder / "obi.csv").read_text().splitlines())]
     assert min(ratios) < -0.8 < 0.8 < max(ratios)
