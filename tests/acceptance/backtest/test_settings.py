@@ -32,7 +32,8 @@ OPTIONS = [
     "--seed=8",
     "--latency=600s",
     *(f"--config={name}" for name in FILES if name != "plain.toml"),
-    *FILTERS,
+    "lot.json",
+    "value.json",
 ]
 
 
@@ -86,6 +87,12 @@ def usual(binary, tmp_path_factory, is_futures):
 def test_an_option_changes_the_profit(binary, tmp_path, is_futures, usual, option):
     assert usual["rejectedOrders"] == 0
     assert trade(binary, tmp_path, is_futures, option)["profit"] != usual["profit"]
+
+
+def test_a_tick_that_the_prices_contradict_gives_only_a_warning(binary, tmp_path, is_futures, usual):
+    report = trade(binary, tmp_path, is_futures, "tick.json")
+    assert report["profit"] == usual["profit"]
+    assert any("is of another time" in warning for warning in report["warnings"])
 
 
 def test_plain_fees_are_for_spot_and_a_futures_run_says_so(binary, tmp_path, is_futures, usual):
