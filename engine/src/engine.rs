@@ -3,7 +3,6 @@
 
 use crate::event_buffer::EventBuffer;
 use crate::fix_connections::{FixConnections, is_logon};
-use crate::futures::risk::PriceStage;
 use crate::futures::state::Futures;
 use crate::gateways::{GatewaySlot, Gateways};
 use crate::matching::slab::{Order, Phase};
@@ -29,6 +28,15 @@ use protocol::futures::{
 use protocol::instrument::{AssetName, Symbol};
 use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
+
+/// Each contract's price has a command of its own, so those of one moment arrive one after another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PriceStage {
+    /// Other contracts may still have the prices of the moment before.
+    Moving,
+    /// A tick has ended the moment.
+    Settled,
+}
 
 /// The newest version of the rules that this build implements: a new log begins with it.
 pub const RULES_VERSION: u32 = 16;

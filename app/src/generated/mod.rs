@@ -3,7 +3,6 @@
 
 pub(crate) mod plan;
 pub(crate) mod symbols;
-pub(crate) mod venues;
 
 use bot_runner::generated::is_generated;
 use certify::Certify;

@@ -32,6 +32,7 @@ use tokio::sync::watch;
 use super::bots::Bots;
 use super::demo_tls::{self, Ed25519Key};
 use super::fix_ports::{self, FixAddresses};
+use super::generated_venues::GeneratedVenues;
 use super::port::{FallbackThread, Port};
 use super::read_models::ReadModels;
 use super::sources::is_mirrored;
@@ -41,7 +42,6 @@ use super::view_snapshots::ViewThread;
 use super::views::stored_order_books;
 use super::{certificate, demo, history_pool, web_ui};
 use crate::contact::reachable;
-use crate::generated::venues::GeneratedVenues;
 use crate::logging::banner;
 
 /// A subfolder of the data folder. The gateway that holds its lock runs the demo's bots and has its address

@@ -13,6 +13,7 @@ use rustix::fs::Access;
 use tracing::warn;
 
 use super::embedded::Embedding;
+use super::generated_venues::GeneratedVenues;
 use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
@@ -20,7 +21,6 @@ use super::{certificate, demo, descriptors, publishing, web_ui};
 use crate::commands::load_with_names;
 use crate::feed::generated::expand_source;
 use crate::generated::symbols::{DemoMarket, Pair};
-use crate::generated::venues::GeneratedVenues;
 use crate::markets::Markets;
 use crate::{arguments, demo_account};
 

@@ -1,9 +1,9 @@
 //! Forced closes. A liquidation trades in the book and hands the rest to insurance, which takes all of a delisted or
 //! auto-deleveraged position (docs/internals/rules-futures.md §26 and 31).
 
-use crate::engine::{CheckResult, EVENTS_PER_COMMAND_MAX, Engine, require};
+use crate::engine::{CheckResult, EVENTS_PER_COMMAND_MAX, Engine, PriceStage, require};
 use crate::event_buffer::EventBuffer;
-use crate::futures::risk::{MarginGroup, PriceStage};
+use crate::futures::risk::MarginGroup;
 use crate::futures::settle::{Execution, PositionKey};
 use crate::futures::state::Holding;
 use crate::matching::order_index::OrderIndex;

@@ -23,7 +23,7 @@ mod orders;
 mod prices;
 pub(crate) mod records;
 mod reduce_only;
-pub(crate) mod risk;
+mod risk;
 mod settings;
 mod settle;
 mod snapshot;

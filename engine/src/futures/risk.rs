@@ -3,7 +3,7 @@
 //! An account is checked after each of its changes. The check also stores, per contract, how far the mark can move
 //! before the account could be liquidated. A new mark then visits only the accounts whose distance it has covered.
 
-use crate::engine::Engine;
+use crate::engine::{Engine, PriceStage};
 use crate::futures::settle::PositionKey;
 use crate::futures::state::Holding;
 use crate::order_manager::ledger::Row;
@@ -18,15 +18,6 @@ const FALL: usize = 0;
 const RISE: usize = 1;
 /// After a generated price has jumped, the marks of all its contracts have followed within this time.
 const JUMP_SETTLES_NS: u64 = 5 * SECOND_NS;
-
-/// Each contract's price has a command of its own, so those of one moment arrive one after another.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PriceStage {
-    /// Other contracts may still have the prices of the moment before.
-    Moving,
-    /// A tick has ended the moment.
-    Settled,
-}
 
 /// Positions that are liquidated together: one isolated position, or all cross positions of one wallet.
 #[derive(Debug, Clone)]

@@ -5,10 +5,9 @@ use core::cmp::Ordering;
 
 use super::commands::MirrorUpdater;
 use super::mirrored::{SourceEntry, SyntheticState};
-use crate::engine::{CheckResult, Engine, require};
+use crate::engine::{CheckResult, Engine, PriceStage, require};
 use crate::event_buffer::EventBuffer;
 use crate::futures::mark_path::MarkPath;
-use crate::futures::risk::PriceStage;
 use protocol::mirror::{CrossingPolicy, ImpactPolicy};
 use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_RECORDED_VOLUME, RULES_SYNTHETIC_BOOK};
 use protocol::synthetic::*;

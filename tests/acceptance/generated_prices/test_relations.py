@@ -44,7 +44,9 @@ def trade(test, seed, symbols=(SYMBOL,), scale=1):
             limit = {"type": "LIMIT", "timeInForce": "GTC", "price": price} if hour % 2 else {}
             test.order(symbol, side * int(random.integers(1, 9)) / 10 / scale, **limit)
     report = test.finish()
-    fills = [(it["time"], it["symbol"], it["side"], float(it["price"]), float(it["quantity"])) for it in report["fillList"]]
+    fills = [
+        (it["time"], it["symbol"], it["side"], float(it["price"]), float(it["quantity"])) for it in report["fillList"]
+    ]
     assert len(fills) >= 25
     return fills, report
 
@@ -127,7 +129,9 @@ def test_each_time_has_its_own_tick(binary, tmp_path, seed):
             (fill, *_) = test.order(SYMBOL, 0.1)["fills"]
             assert Decimal(fill["price"]) % Decimal(str(tick)) == 0
             with pytest.raises(Rejected, match="PRICE_FILTER"):
-                test.order(SYMBOL, 0.1, type="LIMIT", timeInForce="GTC", price=f"{float(fill['price']) + tick / 10:.4f}")
+                test.order(
+                    SYMBOL, 0.1, type="LIMIT", timeInForce="GTC", price=f"{float(fill['price']) + tick / 10:.4f}"
+                )
         assert any("The tick of ETHUSDT changes" in it for it in test.finish()["warnings"])
 
 

@@ -10,9 +10,9 @@ use node::venue::VenueState;
 use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Stamp};
 
-use super::plan::{ExistingModels, in_current_series};
 use crate::commands::engine_of;
 use crate::feed::generated::{FOLLOWED_PRICES, api_of};
+use crate::generated::plan::{ExistingModels, in_current_series};
 
 #[derive(Clone)]
 pub(crate) struct GeneratedVenues {
