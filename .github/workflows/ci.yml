@@ -22,13 +22,13 @@ jobs:
       matrix:
         mode: [lint, rust, acceptance]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       # A release is checked without anything that was compiled before.
       - if: github.ref_type != 'tag'
-        uses: actions/cache@v4
+        uses: actions/cache@v5
         with:
           path: |
             ~/.cache/outcry
@@ -43,10 +43,10 @@ jobs:
     runs-on: macos-15
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.12"
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
@@ -57,7 +57,7 @@ jobs:
       - run: tests/acceptance/run dist/outcry releases -- -k same_hashes
       - name: Name the packages apart from those for Linux
         run: cd dist && mv outcry outcry-macos-arm64 && for it in *.tgz; do mv "$it" "${it%.tgz}-macos-arm64.tgz"; done
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: macos
           path: dist

@@ -25,7 +25,7 @@ jobs:
           - command: soak cluster --only-sites --minutes 5
             runs: 10
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
           # `soak upgrade` builds the last release from the history.
