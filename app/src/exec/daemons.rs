@@ -27,7 +27,8 @@ const PROCESS_NAMES: [&str; 11] = [
     "dbus-broker",
 ];
 /// Sockets, and folders of sockets. A daemon of another user can only be found by these.
-const SYSTEM_PLACES: [&str; 15] = [
+const SYSTEM_PLACES: [&str; 16] = [
+    WSL_FOLDER,
     "/run/docker.sock",
     "/var/run/docker.sock",
     "/run/containerd",
@@ -48,8 +49,12 @@ const RUNTIME_PLACES: [&str; 5] =
     ["bus", "systemd/private", "systemd/io.systemd.Manager", "docker.sock", "podman"];
 const HOME_PLACES: [&str; 4] = [".pm2", ".screen", ".docker/run", ".docker/desktop"];
 /// Variables whose value has a socket's path, after a prefix such as `unix://` and before any comma.
-const SOCKET_VARIABLES: [&str; 4] =
-    ["TMUX", "DOCKER_HOST", "CONTAINER_HOST", "DBUS_SESSION_BUS_ADDRESS"];
+const SOCKET_VARIABLES: [&str; 5] =
+    ["TMUX", "DOCKER_HOST", "CONTAINER_HOST", "DBUS_SESSION_BUS_ADDRESS", WSL_VARIABLE];
+/// Under WSL 2, a Windows program is started through the socket that this variable names, or through one in this folder.
+/// Each new terminal adds one.
+const WSL_VARIABLE: &str = "WSL_INTEROP";
+const WSL_FOLDER: &str = "/run/WSL";
 /// Variables that name the folder in which a client looks for its daemon, or starts one.
 const FOLDER_VARIABLES: [&str; 3] = ["TMUX_TMPDIR", "SCREENDIR", "PM2_HOME"];
 /// `at` and `crontab` reach their daemons through files in these folders.
@@ -121,7 +126,10 @@ pub(super) fn hide(
         DirBuilder::new().mode(0o700).create(&path).map(|()| path)
     };
     let empty_folder = new_folder("spool")?;
-    let spools = SPOOL_FOLDERS.iter().map(|spool| (empty_folder.as_path(), Path::new(spool)));
+    let spools = SPOOL_FOLDERS
+        .iter()
+        .chain([&WSL_FOLDER])
+        .map(|spool| (empty_folder.as_path(), Path::new(spool)));
     let sockets = sockets.iter().map(|socket| (Path::new("/dev/null"), socket.as_path()));
     for (replacement, path) in sockets.chain(spools) {
         match mount_over(replacement, path) {
@@ -138,6 +146,6 @@ pub(super) fn hide(
         command.env(variable, new_folder(variable)?);
     }
     // These name the session in which `outcry` itself runs.
-    command.env_remove("TMUX").env_remove("STY");
+    command.env_remove("TMUX").env_remove("STY").env_remove(WSL_VARIABLE);
     Ok(())
 }

@@ -64,3 +64,15 @@ def test_the_sockets_of_daemons_are_hidden_and_that_of_a_database_is_not(shell):
         outcry exec -- {CONNECT} {sockets}""")
     reached = [line for line in printed.splitlines() if line.startswith("reached:")]
     assert reached == [f"reached: {sockets}", "reached: run/database.sock"]
+
+
+def test_the_socket_that_starts_windows_programs_is_hidden(shell):
+    printed = shell.run(f"""
+        {LISTEN} 17_interop &
+        trap 'kill $!' EXIT
+        until [ -e listening ]; do kill -0 $!; done
+        export WSL_INTEROP=$PWD/17_interop
+        outcry exec -- {CONNECT} 17_interop
+        outcry exec -- sh -c 'echo "variable: ${{WSL_INTEROP-none}}"'""")
+    assert "reached:\n" in printed
+    assert "variable: none" in printed
