@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bot_runner::account::{AccountFlags, KeyKind};
 use bot_runner::generated::PriceFlags;
+use bot_runner::image::ImageFlags;
 use bot_runner::isolation::BotAccess;
 use clap::{Args, Subcommand, ValueEnum};
 
@@ -20,6 +21,7 @@ pub(crate) const CLUSTER_DEMO_ENV: &str = "./outcry-cluster/demo.env";
 #[command(mut_arg("data", |it| it.help("Data folder of a running exchange; default: a temporary demo")))]
 #[command(mut_group("AccountFlags", |group| group.conflicts_with_all(["data", "url"])))]
 #[command(mut_group("PriceFlags", |group| group.conflicts_with_all(["data", "url"])))]
+#[command(mut_arg("image", |flag| flag.conflicts_with_all(["data", "url"])))]
 pub struct Exec {
     #[command(flatten)]
     pub settings: Settings,
@@ -28,6 +30,8 @@ pub struct Exec {
     pub url: Option<String>,
     #[command(flatten)]
     pub access: BotAccess,
+    #[command(flatten)]
+    pub container: ImageFlags,
     /// Kind of API key that the bot gets
     #[arg(long, value_enum, default_value = "hmac", help_heading = "Account")]
     pub key: KeyKind,
@@ -42,11 +46,11 @@ pub struct Exec {
     /// Append blocked host names to this file, for a command that prints the bot's problems itself
     #[arg(long, hide = true, value_name = "FILE")]
     pub blocked_hosts: Option<PathBuf>,
-    /// Only check that this system allows the namespaces
+    /// Only check that a bot can be isolated here
     #[arg(long, exclusive = true)]
     pub check: bool,
     /// Command that starts the bot; it gets KEY_A, SECRET_A and the other variables of demo.env
-    #[arg(last = true, required = true, value_name = "COMMAND")]
+    #[arg(last = true, required_unless_present_any = ["image", "check"], value_name = "COMMAND")]
     pub command: Vec<OsString>,
 }
 
@@ -248,7 +252,7 @@ pub enum Drill {
     /// Run your bot against a cluster while its nodes fail
     ///
     /// Exits with 1 if the bot does not handle the failures correctly.
-    Bot(DrillBot),
+    Bot(Box<DrillBot>),
     /// Lose a site while trading, promote its standby, and switch back; print recovery time and loss
     ///
     /// Exits with 1 if a guarantee is violated.

@@ -16,11 +16,12 @@ use inspect::state::StateFilter;
 use inspect::{diff, state, verify};
 use outcry::arguments::{Bench, Capture, Cluster, ClusterCommand, Drill, Run};
 use outcry::cli::{Cli, Command};
+use outcry::exec::NOT_ISOLATED;
 use outcry::feed::{self, Feed};
 use outcry::repair_clock::repair_clock;
 use outcry::{
-    admin, backtest, bench_colo, bundle, cluster, commands, copies, doctor, load, logging, markets,
-    repair, report, report_query, serve, steer, top,
+    admin, backtest, bench_colo, bundle, cluster, commands, copies, doctor, image, load, logging,
+    markets, repair, report, report_query, serve, steer, top,
 };
 use tracing::warn;
 
@@ -50,7 +51,7 @@ fn main() -> ExitCode {
     if measures_time && let Some(notice) = logging::SLOW_BUILD_NOTICE {
         warn!("{notice}");
     }
-    match run(command) {
+    match run_in_place(command) {
         Ok(status) => ExitCode::from(status),
         // The reader of our output has closed the pipe, which needs no message.
         Err(error) if is_broken_pipe(&error) => ExitCode::FAILURE,
@@ -80,6 +81,43 @@ fn is_broken_pipe(error: &anyhow::Error) -> bool {
         let json = cause.downcast_ref::<serde_json::Error>().and_then(|it| it.io_error_kind());
         io.or(json) == Some(std::io::ErrorKind::BrokenPipe)
     })
+}
+
+/// Runs the command here, or in the container that it names.
+fn run_in_place(command: Command) -> Result<u8> {
+    let container = match &command {
+        Command::Exec(args) => Some(&args.container),
+        Command::Certify(args) => Some(&args.container),
+        Command::Backtest(args) => Some(&args.container),
+        _ => None,
+    };
+    let is_drill = matches!(command, Command::Drill(_));
+    if container.is_some() || is_drill || platform::virtual_clock::is_in_use() {
+        platform::linux::give_up_file_capabilities()?;
+    }
+    let Some(container) = container else { return run(command) };
+    if let Some(name) = &container.image {
+        let signals = signals()?;
+        signal_hook::flag::register(signal_hook::consts::SIGHUP, Arc::clone(&signals.stop))?;
+        let ran = image::run(container, name, &signals.stop);
+        return match command {
+            Command::Exec(_) => Ok(ran.unwrap_or_else(|error| fail(NOT_ISOLATED, &error))),
+            // The engine uses these codes if it cannot start the container.
+            _ => {
+                ran.map(|code| if (NOT_ISOLATED..=127).contains(&code) { BAD_INPUT } else { code })
+            }
+        };
+    }
+    // The runs of a comparison get all of its flags.
+    let is_part =
+        matches!(&command, Command::Backtest(args) if args.comparison.comparison_run.is_some());
+    let is_of_image = container.host_flags.is_some() && !is_part;
+    if (is_of_image || std::process::id() == 1)
+        && let Some(code) = platform::container::stay_as_init()?
+    {
+        return if is_of_image { image::results::hand_over().map(|()| code) } else { Ok(code) };
+    }
+    run(command)
 }
 
 /// Returns the exit status, which is 1 if the command completed but one of its checks failed.
@@ -123,9 +161,8 @@ fn run(command: Command) -> Result<u8> {
             return Ok(out.flush().map(|()| status as u8)?);
         }
         Command::Exec(args) => {
-            return Ok(
-                outcry::exec::exec(&args).map_or_else(|(code, error)| fail(code, &error), |()| 0)
-            );
+            return Ok(outcry::exec::exec(&args, out)
+                .map_or_else(|(code, error)| fail(code, &error), |()| 0));
         }
         Command::Backtest(args) => return backtest::backtest(&args, &signals()?, out),
         Command::Certify(mut args) => {

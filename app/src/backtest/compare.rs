@@ -71,7 +71,9 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     convert_recording(options, &folder.path().join(RECORDING))?;
     let cores = thread::available_parallelism().map_or(1, usize::from);
-    let jobs = if options.listen.is_some() {
+    let reason_for_one_job = options.isolation.reason_for_one_job();
+    reason_for_one_job.into_iter().for_each(backtest::progress::notice);
+    let jobs = if options.listen.is_some() || reason_for_one_job.is_some() {
         1
     } else {
         options.comparison.jobs.map_or(cores, usize::from)

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use backtest::comparison::Variable;
 use bot_runner::account::{AccountFlags, KeyKind};
+use bot_runner::image::ImageFlags;
 use bot_runner::isolation::Isolation;
 use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
@@ -66,10 +67,12 @@ pub struct Backtest {
     #[command(flatten)]
     pub isolation: Isolation,
     #[command(flatten)]
+    pub container: ImageFlags,
+    #[command(flatten)]
     pub markets: Markets,
     /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, KEY_A, SECRET_A, ADMIN_TOKEN and SYMBOL
     /// as environment variables
-    #[arg(last = true, required = true, index = 2, value_name = "COMMAND")]
+    #[arg(last = true, required_unless_present = "image", index = 2, value_name = "COMMAND")]
     #[arg(help_heading = None::<&str>)]
     pub command: Vec<OsString>,
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder};
 use std::os::unix::fs::{DirBuilderExt, FileTypeExt};
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, io};
@@ -76,6 +77,14 @@ pub(super) fn find_sockets() -> BTreeSet<PathBuf> {
     let is_socket =
         |path: &PathBuf| fs::metadata(path).is_ok_and(|file| file.file_type().is_socket());
     paths.iter().flat_map(fs::canonicalize).filter(is_socket).collect()
+}
+
+/// Finds the socket of a daemon that runs outside this container. One inside has no network either.
+pub(super) fn find_outer_socket() -> Option<PathBuf> {
+    let own = BTreeSet::from_iter(neighbors::own_socket_paths().iter().flat_map(|path| {
+        [path.with_extension(""), path.clone()].into_iter().flat_map(fs::canonicalize)
+    }));
+    find_sockets().into_iter().find(|path| !own.contains(path) && UnixStream::connect(path).is_ok())
 }
 
 fn is_daemon(process_name: &str) -> bool {

@@ -9,17 +9,11 @@ use std::{env, fs};
 
 use anyhow::{Context, Result};
 use platform::linux::mount_over;
-use tls::pem::PemFile;
 
 use super::hosts::{DNS_ADDRESS, Hosts};
 use super::target::Target;
+use crate::trust_files::{self, CA, JAVA_CA};
 
-const CA: &str = "ca.pem";
-const JAVA_CA: &str = "ca.jks";
-const CA_VARIABLES: [&str; 4] =
-    ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
-/// Every Java program reads options from this variable.
-const JAVA_VARIABLE: &str = "JAVA_TOOL_OPTIONS";
 /// The distributions' files of trusted CAs. libcurl and GnuTLS read only those.
 const SYSTEM_BUNDLES: [&str; 4] = [
     "/etc/ssl/certs/ca-certificates.crt",
@@ -46,10 +40,12 @@ pub(super) fn write(folder: &Path, target: &Target, hosts: &Hosts) -> Result<tls
     let (identity, ca) = tls::temporary_identity(&hosts.names())?;
     // With the exchange's own CA, BASE_HTTPS works too.
     let own_ca = target.variable("CA_FILE").and_then(|file| fs::read_to_string(file).ok());
-    fs::write(folder.join(CA), ca + &own_ca.unwrap_or_default())?;
-    let certificates = PemFile::read(&folder.join(CA))?.certificates()?;
-    fs::write(folder.join(JAVA_CA), tls::java::trust_store(&certificates))?;
+    trust_files::write(&trust_folder(folder), &(ca + &own_ca.unwrap_or_default()))?;
     Ok(identity)
+}
+
+pub(super) fn trust_folder(folder: &Path) -> PathBuf {
+    folder.join("trust")
 }
 
 /// Replaces the system's files and these further files of CAs, and names the CA in the command's variables.
@@ -58,31 +54,28 @@ pub(super) fn mount(
     bundles: &BTreeSet<PathBuf>,
     command: &mut Command,
 ) -> Result<()> {
-    let replace = |target: &Path, name: &str| {
-        mount_over(&folder.join(name), target)
+    let replace = |target: &Path, source: PathBuf| {
+        mount_over(&source, target)
             .with_context(|| format!("cannot replace the file {} for the bot", target.display()))
     };
-    replace(Path::new("/etc/hosts"), "hosts")?;
+    replace(Path::new("/etc/hosts"), folder.join("hosts"))?;
+    let trust_folder = trust_folder(folder);
     let of_names = [
-        (NAME_SERVICES, "nsswitch.conf"),
-        (NAME_CACHE, "hosts"),
-        ("/etc/resolv.conf", "resolv.conf"),
+        (NAME_SERVICES, folder.join("nsswitch.conf")),
+        (NAME_CACHE, folder.join("hosts")),
+        ("/etc/resolv.conf", folder.join("resolv.conf")),
     ];
-    for (target, name) in of_names.into_iter().chain(SYSTEM_BUNDLES.map(|bundle| (bundle, CA))) {
+    let of_system = SYSTEM_BUNDLES.map(|bundle| (bundle, trust_folder.join(CA)));
+    for (target, source) in of_names.into_iter().chain(of_system) {
         if Path::new(target).exists() {
-            replace(Path::new(target), name)?;
+            replace(Path::new(target), source)?;
         }
     }
     for bundle in bundles {
         let is_of_java = fs::read(bundle).is_ok_and(|bytes| tls::java::is_trust_store(&bytes));
-        replace(bundle, if is_of_java { JAVA_CA } else { CA })?;
+        replace(bundle, trust_folder.join(if is_of_java { JAVA_CA } else { CA }))?;
     }
-    command.envs(CA_VARIABLES.map(|name| (name, folder.join(CA))));
-    // Of two options with one name, the last counts.
-    let mut java_options = env::var_os(JAVA_VARIABLE).unwrap_or_default();
-    java_options
-        .push(format!(" \"-Djavax.net.ssl.trustStore={}\"", folder.join(JAVA_CA).display()));
-    command.env(JAVA_VARIABLE, java_options);
+    command.envs(trust_files::variables(&trust_folder));
     Ok(())
 }
 

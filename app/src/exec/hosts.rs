@@ -1,4 +1,4 @@
-//! The host names that lead to the exchange, and a DNS server that reports the other names that a bot looks up.
+//! The host names that lead to the exchange, and a DNS server for them that reports the other names that a bot looks up.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -38,6 +38,11 @@ const DNS_MESSAGE_BYTES_MAX: usize = 1_500;
 const LABEL_BYTES_MAX: usize = 63;
 /// The header after the id: a response that the name does not exist, with one question and no record.
 const NO_SUCH_NAME: [u8; 10] = [0x81, 0x83, 0, 1, 0, 0, 0, 0, 0, 0];
+/// The same for a name that exists, without a record of the wanted type, and with one.
+const NO_RECORD: [u8; 10] = [0x81, 0x80, 0, 1, 0, 0, 0, 0, 0, 0];
+const ONE_RECORD: [u8; 10] = [0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0];
+/// A record up to its address: the name of the question, type A, class IN, valid for an hour, 4 bytes.
+const ADDRESS_RECORD: [u8; 12] = [0xc0, 0x0c, 0, 1, 0, 1, 0, 0, 0x0e, 0x10, 0, 4];
 
 /// The names that lead to the exchange, with their addresses.
 pub(super) struct Hosts(Vec<(String, Ipv4Addr)>);
@@ -67,8 +72,8 @@ impl Hosts {
         text
     }
 
-    /// Responds to every query that the name does not exist, and prints each blocked name once. `record` gets a
-    /// line for each lookup of one.
+    /// Responds with the addresses of the known names, and prints each blocked name once. `record` gets a line for each
+    /// lookup of one.
     pub(super) async fn serve_dns(self, socket: UdpSocket, mut record: File) {
         let mut reported = BTreeSet::new();
         let mut recorded = 0;
@@ -77,7 +82,9 @@ impl Hosts {
             let Some(question) = Question::parse(&query[..length]) else { continue };
             let name = question.name.escape_debug().to_string();
             // A lookup also asks for the IPv6 address.
-            if question.is_for_ipv4 && self.is_blocked(&question.name) && recorded < LOOKUPS_MAX {
+            let address = self.address_of(&question.name);
+            let is_blocked = address.is_none() && !is_of_resolver(&question.name);
+            if question.is_for_ipv4 && is_blocked && recorded < LOOKUPS_MAX {
                 recorded += 1;
                 // Without it the list at the end lacks this lookup, which must not end the bot's DNS.
                 let _ = record.write_all(format!("{name}\n").as_bytes());
@@ -87,30 +94,35 @@ impl Hosts {
                 }
             }
             // A client that has given up needs no response.
-            let _ = socket.send_to(&question.response, client).await;
+            let _ = socket.send_to(&question.response(address), client).await;
         }
     }
 
-    /// Clients also ask for the IPv6 addresses of known names, and for the names of addresses, and for a name in the
-    /// search domain.
-    fn is_blocked(&self, name: &str) -> bool {
+    fn address_of(&self, name: &str) -> Option<Ipv4Addr> {
         let machine = rustix::system::uname();
         let is_own =
             name == "localhost" || name.eq_ignore_ascii_case(&machine.nodename().to_string_lossy());
-        let is_of_resolver = name.ends_with(".arpa") || name.ends_with(".invalid");
-        !is_own && !is_of_resolver && self.0.iter().all(|(known, _)| known != name)
+        let known = self.0.iter().find(|(known, _)| known == name).map(|(_, address)| *address);
+        known.or(is_own.then_some(Ipv4Addr::LOCALHOST))
     }
 }
 
-/// The first question of a DNS query.
-struct Question {
-    name: String,
-    is_for_ipv4: bool,
-    response: Vec<u8>,
+/// Resolvers also ask for the names of addresses, and for a name in the search domain.
+fn is_of_resolver(name: &str) -> bool {
+    name.ends_with(".arpa") || name.ends_with(".invalid")
 }
 
-impl Question {
-    fn parse(query: &[u8]) -> Option<Question> {
+/// The first question of a DNS query.
+struct Question<'a> {
+    name: String,
+    is_for_ipv4: bool,
+    /// A response repeats these two.
+    id: &'a [u8],
+    bytes: &'a [u8],
+}
+
+impl Question<'_> {
+    fn parse(query: &[u8]) -> Option<Question<'_>> {
         let mut rest = query.get(DNS_HEADER_BYTES..)?;
         let mut labels = Vec::new();
         while let length @ 1.. = usize::from(*rest.split_off_first()?) {
@@ -118,9 +130,19 @@ impl Question {
             labels.push(String::from_utf8_lossy(label).to_lowercase());
         }
         let is_for_ipv4 = rest.split_off(..4)?.starts_with(&TYPE_A);
-        let question = &query[DNS_HEADER_BYTES..query.len() - rest.len()];
-        let response = [&query[..2], &NO_SUCH_NAME[..], question].concat();
-        Some(Question { name: labels.join("."), is_for_ipv4, response })
+        let bytes = &query[DNS_HEADER_BYTES..query.len() - rest.len()];
+        Some(Question { name: labels.join("."), is_for_ipv4, id: &query[..2], bytes })
+    }
+
+    /// musl gives up on a name if the query for its IPv6 address says that it does not exist.
+    fn response(&self, address: Option<Ipv4Addr>) -> Vec<u8> {
+        match address {
+            None => [self.id, &NO_SUCH_NAME, self.bytes].concat(),
+            Some(_) if !self.is_for_ipv4 => [self.id, &NO_RECORD, self.bytes].concat(),
+            Some(address) => {
+                [self.id, &ONE_RECORD, self.bytes, &ADDRESS_RECORD, &address.octets()].concat()
+            }
+        }
     }
 }
 
@@ -136,7 +158,7 @@ mod tests {
         let question = Question::parse(QUERY).unwrap();
         assert_eq!(question.name, "api.venue.test");
         assert_eq!(
-            question.response,
+            question.response(None),
             b"id\x81\x83\0\x01\0\0\0\0\0\0\x03API\x05venue\x04test\0\0\x01\0\x01"
         );
     }

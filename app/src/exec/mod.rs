@@ -2,17 +2,21 @@
 //! is reachable (docs/reference/exec.md).
 //!
 //! This process enters the namespaces, opens their ports and then becomes the command, so signals, the terminal and
-//! the exit status need no forwarding. A detached copy stays outside and relays the connections.
+//! the exit status need no forwarding. A detached copy stays outside and relays the connections. In a container
+//! without a network, it does the same without namespaces.
 
+mod container;
 mod daemons;
 mod files;
 mod hosts;
+mod publish;
 mod relay;
 mod target;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
-use std::net::{SocketAddr, UdpSocket};
+use std::net::{SocketAddr, SocketAddrV4, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
@@ -22,19 +26,21 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use backtest::progress::notice;
-use bot_runner::isolation::{blocked_hosts_in, reject_launcher};
+use bot_runner::isolation::{IN_CONTAINER, blocked_hosts_in, reject_launcher};
 use bot_runner::problems;
 use platform::neighbors::{self, Neighbor};
 use platform::{detach, linux};
+use rustix::process::{Pid, Signal, kill_process};
 use tokio::net::unix::pipe;
 
 use self::hosts::{DNS_ADDRESS, Hosts};
 use self::relay::Relay;
 use self::target::{Target, Variables};
 use crate::arguments::Exec;
+use crate::trust_files;
 
 /// The exit codes of a command that was not started, as `env` has them.
-const NOT_ISOLATED: u8 = 125;
+pub const NOT_ISOLATED: u8 = 125;
 const NOT_EXECUTABLE: u8 = 126;
 const NOT_FOUND: u8 = 127;
 
@@ -48,19 +54,48 @@ const PROXY_VARIABLES: [&str; 5] =
 /// to listen on.
 type Setup = (PathBuf, Variables, Vec<SocketAddr>);
 
+/// How the relay recognizes the bot's processes.
+enum Members {
+    Namespace(String),
+    /// In a container, they have this `NAME=VALUE`.
+    Variable(String),
+}
+
 /// Returns only for `--check`, or if the command was not started.
-pub fn exec(options: &Exec) -> Result<(), (u8, anyhow::Error)> {
-    let alternative = "change its URLs (see `outcry docs start/clients`), or use a Linux container";
+pub fn exec(options: &Exec, out: &mut dyn Write) -> Result<(), (u8, anyhow::Error)> {
+    let alternative =
+        "change its URLs (see `outcry docs start/clients`), or run its container with --image";
     platform::require_linux("isolating a bot", alternative)
         .map_err(|it| (NOT_ISOLATED, it.into()))?;
     if options.check {
-        return enter_namespaces().map_err(|it| (NOT_ISOLATED, it));
+        return check(out).map_err(|it| (NOT_ISOLATED, it));
     }
     let mut command = isolate(options).map_err(|it| (NOT_ISOLATED, it))?;
     let error = command.exec();
     let code = if error.kind() == io::ErrorKind::NotFound { NOT_FOUND } else { NOT_EXECUTABLE };
     let program = command.get_program().display();
     Err((code, anyhow!("cannot start {program}: {error}; check the command after `--`")))
+}
+
+fn check(out: &mut dyn Write) -> Result<()> {
+    if !container::is_the_isolation() {
+        return enter_namespaces();
+    }
+    bind_dns(container::check()?)?;
+    writeln!(out, "{IN_CONTAINER}")?;
+    Ok(out.flush()?)
+}
+
+fn bind_dns(address: SocketAddrV4) -> Result<UdpSocket> {
+    relay::when_port_is_free(|| UdpSocket::bind(address)).map_err(|error| {
+        let advice = match error.kind() {
+            io::ErrorKind::AddrInUse => "a container runs one bot at a time, so end the other one",
+            _ => "start the container with `--sysctl net.ipv4.ip_unprivileged_port_start=0`",
+        };
+        anyhow!(
+            "the bot was not started, because DNS cannot be served on {address} ({error}): {advice}"
+        )
+    })
 }
 
 fn enter_namespaces() -> Result<()> {
@@ -77,25 +112,44 @@ fn isolate(options: &Exec) -> Result<Command> {
     reject_launcher(&options.command)?;
     options.account.check()?;
     let exit = linux::exit_descriptor(std::process::id()).map_err(not_isolated)?;
-    let mut channel = detach::run_detached(|channel| {
-        if let Err(error) = stay_outside(options, &channel, exit) {
+    let is_in_container = container::is_the_isolation();
+    let (relay_exit, while_relay_runs) = io::pipe()?;
+    let mut channel = detach::run_detached(move |channel| {
+        if let Err(error) = stay_outside(options, is_in_container, &channel, exit) {
             let _ = send(&channel, Err(format!("{error:#}")));
         }
+        drop(while_relay_runs);
     })?;
+    let published = options.access.publish.iter().copied();
+    let published = published.filter(|port| !is_in_container || port.outer != port.inner);
+    let published = publish::Listeners::open(published)?;
     let daemon_sockets = daemons::find_sockets();
-    enter_namespaces()?;
+    let dns_address = if is_in_container {
+        container::check()?
+    } else {
+        enter_namespaces().map(|()| DNS_ADDRESS)?
+    };
+    let dns_socket = bind_dns(dns_address)?;
     writeln!(channel, "{}", neighbors::own_network_namespace()?)?;
     let (program, arguments) = options.command.split_first().context("no command")?;
-    let mut bundles = files::certifi_bundles(program);
+    let mut bundles =
+        if is_in_container { BTreeSet::new() } else { files::certifi_bundles(program) };
     bundles.extend(options.access.ca_bundle.iter().cloned());
     let line = BufReader::new(&channel).lines().next().context("the relay has failed")??;
     let (folder, variables, addresses) =
         serde_json::from_str::<Result<Setup, String>>(&line)?.map_err(|it| anyhow!(it))?;
     let mut command = Command::new(program);
     command.args(arguments).envs(variables);
-    files::mount(&folder, &bundles, &mut command)?;
-    daemons::hide(&daemon_sockets, &folder, &mut command)?;
-    detach::send_descriptor(&channel, UdpSocket::bind(DNS_ADDRESS).context("cannot serve DNS")?)?;
+    if let Some(bot_folder) = &options.access.bot_folder {
+        command.current_dir(bot_folder).env("PWD", bot_folder);
+    }
+    if is_in_container {
+        container::trust(&folder, &bundles, &mut command)?;
+    } else {
+        files::mount(&folder, &bundles, &mut command)?;
+        daemons::hide(&daemon_sockets, &folder, &mut command)?;
+    }
+    detach::send_descriptor(&channel, dns_socket)?;
     for address in addresses {
         match relay::listen(address) {
             Err(_) if address.is_ipv6() => {}
@@ -105,6 +159,9 @@ fn isolate(options: &Exec) -> Result<Command> {
             )?,
         }
     }
+    // The relay takes descriptors until the last copy of the channel is closed.
+    drop(channel);
+    published.serve(relay_exit)?;
     for name in PROXY_VARIABLES {
         command.env_remove(name).env_remove(name.to_uppercase());
     }
@@ -112,7 +169,12 @@ fn isolate(options: &Exec) -> Result<Command> {
 }
 
 /// The work of the detached copy. It ends with the last process in the namespaces.
-fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<()> {
+fn stay_outside(
+    options: &Exec,
+    is_in_container: bool,
+    channel: &UnixStream,
+    exit: OwnedFd,
+) -> Result<()> {
     // No demo is started unless the namespaces are allowed.
     let namespace = BufReader::new(channel).lines().next().context("no namespaces")??;
     let folder = tempfile::Builder::new().prefix("outcry-exec-").tempdir();
@@ -120,7 +182,14 @@ fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<(
     let target = Target::open(options, folder.path())?;
     let hosts = Hosts::with(&options.access.extra_host);
     let identity = files::write(folder.path(), &target, &hosts)?;
-    let relay = Relay::new(&target, &options.access.forward, identity)?;
+    let mut relay = Relay::new(&target, &options.access.forward, identity)?;
+    let members = if is_in_container {
+        relay.keep_only_binance_ports();
+        let ca_file = files::trust_folder(folder.path()).join(trust_files::CA);
+        Members::Variable(format!("{}={}", trust_files::CA_VARIABLES[0], ca_file.display()))
+    } else {
+        Members::Namespace(namespace)
+    };
     let own_record = folder.path().join("blocked-hosts");
     let record = options.blocked_hosts.as_ref().unwrap_or(&own_record);
     let record = File::options().create(true).append(true).open(record)?;
@@ -147,18 +216,22 @@ fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<(
             // The reader of the command's output may be gone.
             let _ = io::stderr().write_all(problems::text(&found).as_bytes());
         }
-        wait_for_background(&namespace).await
+        // What a run of `certify` or `backtest` leaves behind would reach the exchange of the next run.
+        if is_in_container && !lists_problems {
+            kill_all(&members);
+        }
+        wait_for_background(&members).await
     })
 }
 
 /// Waits for the processes that the command has left behind, such as a bot that a script starts with `&`.
-async fn wait_for_background(namespace: &str) -> Result<()> {
+async fn wait_for_background(members: &Members) -> Result<()> {
     // After Ctrl-C, the children are usually ending too.
-    if let Ok(result) = tokio::time::timeout(BACKGROUND_GRACE, wait_until_empty(namespace)).await {
+    if let Ok(result) = tokio::time::timeout(BACKGROUND_GRACE, wait_until_empty(members)).await {
         return result;
     }
     let names = Vec::from_iter(
-        processes_in(namespace).map(|process| format!("{} ({})", process.name, process.id)),
+        processes_of(members).map(|process| format!("{} ({})", process.name, process.id)),
     );
     if names.is_empty() {
         return Ok(());
@@ -169,12 +242,12 @@ async fn wait_for_background(namespace: &str) -> Result<()> {
     ));
     // Whoever reads the command's output waits until every copy of it is closed.
     rustix::stdio::dup2_stderr(File::options().write(true).open("/dev/null")?)?;
-    wait_until_empty(namespace).await
+    wait_until_empty(members).await
 }
 
 /// It needs no timer. Under `certify` this process may have the bot's simulated clock, which stops with the run.
-async fn wait_until_empty(namespace: &str) -> Result<()> {
-    while let Some(process) = processes_in(namespace).next() {
+async fn wait_until_empty(members: &Members) -> Result<()> {
+    while let Some(process) = processes_of(members).next() {
         match linux::exit_descriptor(process.id) {
             Ok(exit) => pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?,
             Err(_) if process.network_namespace().is_none() => {}
@@ -184,9 +257,23 @@ async fn wait_until_empty(namespace: &str) -> Result<()> {
     Ok(())
 }
 
-fn processes_in(namespace: &str) -> impl Iterator<Item = Neighbor> {
-    neighbors::all()
-        .filter(move |process| process.network_namespace().as_deref() == Some(namespace))
+fn kill_all(members: &Members) {
+    for process in
+        processes_of(members).filter_map(|process| Pid::from_raw(process.id.cast_signed()))
+    {
+        // It may have ended just now.
+        let _ = kill_process(process, Signal::KILL);
+    }
+}
+
+fn processes_of(members: &Members) -> impl Iterator<Item = Neighbor> {
+    neighbors::all().filter(move |process| match members {
+        Members::Namespace(namespace) => {
+            process.network_namespace().as_ref() == Some(namespace)
+                && process.name.as_bytes() != publish::PROCESS_NAME.to_bytes()
+        }
+        Members::Variable(variable) => process.has_variable(variable.as_bytes()),
+    })
 }
 
 fn send(mut channel: &UnixStream, setup: Result<Setup, String>) -> Result<()> {

@@ -6,7 +6,7 @@ use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use platform::linux::disable_pacing;
@@ -29,6 +29,8 @@ const SERVICES: [(&str, &str); 4] =
 const TLS_HANDSHAKE: u8 = 0x16;
 const BUFFER_BYTES: usize = 64 * 1024;
 const BACKLOG: i32 = 1_024;
+/// How long the processes of a bot that has just ended may still have a port.
+const PORT_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
 struct Route {
@@ -71,6 +73,11 @@ impl Relay {
         Ok(Relay { routes, services, acceptor: tls::Acceptor::new(tls::Mode::Both, identity) })
     }
 
+    /// For a bot that shares the loopback interface with the exchange, and reaches its ports directly.
+    pub(super) fn keep_only_binance_ports(&mut self) {
+        self.routes.retain(|_, route| route.ends_tls && route.unchanged.is_empty());
+    }
+
     pub(super) fn addresses(&self) -> Vec<SocketAddr> {
         self.routes.keys().copied().collect()
     }
@@ -79,30 +86,18 @@ impl Relay {
     pub(super) fn spawn(self, listeners: Vec<OwnedFd>) -> io::Result<()> {
         let relay = Arc::new(self);
         for listener in listeners {
-            tokio::spawn(Arc::clone(&relay).accept(TcpListener::from_std(listener.into())?));
+            let (listener, relay) = (TcpListener::from_std(listener.into())?, Arc::clone(&relay));
+            tokio::spawn(accept(listener, move |client| Arc::clone(&relay).serve(client)));
         }
         Ok(())
     }
 
-    async fn accept(self: Arc<Self>, listener: TcpListener) {
-        loop {
-            match listener.accept().await {
-                Ok((client, _)) => drop(tokio::spawn(Arc::clone(&self).serve(client))),
-                // It may be out of file descriptors.
-                Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
-            }
-        }
-    }
-
-    /// A connection that the exchange resets or refuses is reset for the client too.
-    async fn serve(self: Arc<Self>, mut client: TcpStream) -> io::Result<()> {
-        client.set_nodelay(true)?;
+    async fn serve(self: Arc<Self>, client: TcpStream) -> io::Result<()> {
         let (route, mut first) = (&self.routes[&client.local_addr()?], [0]);
         if !route.ends_tls || client.peek(&mut first).await? == 0 || first != [TLS_HANDSHAKE] {
-            return carry(&mut client, &route.unchanged, None)
-                .await
-                .or_else(|_| client.set_zero_linger());
+            return carry_unchanged(client, &route.unchanged).await;
         }
+        client.set_nodelay(true)?;
         let handshake = self.acceptor.handshake(client, Duration::MAX, async {}).await;
         let (mut client, _) = handshake.inspect_err(explain_distrust)?;
         let host = client.get_ref().1.server_name().unwrap_or("").to_owned();
@@ -112,6 +107,28 @@ impl Relay {
             .await
             .or_else(|_| client.get_ref().0.set_zero_linger())
     }
+}
+
+pub(super) async fn accept<F>(listener: TcpListener, serve: impl Fn(TcpStream) -> F)
+where
+    F: Future<Output = io::Result<()>> + Send + 'static,
+{
+    loop {
+        match listener.accept().await {
+            Ok((client, _)) => drop(tokio::spawn(serve(client))),
+            // It may be out of file descriptors.
+            Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+        }
+    }
+}
+
+/// A connection that the server resets or refuses is reset for the client too.
+pub(super) async fn carry_unchanged(
+    mut client: TcpStream,
+    servers: &[SocketAddr],
+) -> io::Result<()> {
+    client.set_nodelay(true)?;
+    carry(&mut client, servers, None).await.or_else(|_| client.set_zero_linger())
 }
 
 fn explain_distrust(error: &io::Error) {
@@ -166,9 +183,23 @@ fn without_own_origin(request: &[u8], host: &str) -> Vec<u8> {
 
 pub(super) fn listen(address: SocketAddr) -> io::Result<OwnedFd> {
     let socket = socket_for(address)?;
-    net::bind(&socket, &address)?;
+    net::sockopt::set_socket_reuseaddr(&socket, true)?;
+    when_port_is_free(|| Ok(net::bind(&socket, &address)?))?;
     net::listen(&socket, BACKLOG)?;
     Ok(socket)
+}
+
+/// It does not sleep between the attempts, because a simulated clock would take the bot for idle.
+pub(super) fn when_port_is_free<T>(bind: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    let end = Instant::now() + PORT_TIMEOUT;
+    loop {
+        match bind() {
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse && Instant::now() < end => {
+                std::thread::yield_now();
+            }
+            result => return result,
+        }
+    }
 }
 
 fn socket_for(address: SocketAddr) -> io::Result<OwnedFd> {

@@ -169,8 +169,10 @@ fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     let variables = of_demo(&data)?;
     let address = variables.get("BASE_HTTP").context("the demo has no address")?;
     let data = shell_word(&data.to_string_lossy());
-    notice(&format!(
-        "a temporary demo runs on {address}; to watch it: outcry requests --data {data}"
-    ));
+    let watch = match options.container.host_flags {
+        Some(_) => format!("to watch it, run this in the container: {}", this_program().display()),
+        None => "to watch it: outcry".to_owned(),
+    };
+    notice(&format!("a temporary demo runs on {address}; {watch} requests --data {data}"));
     Ok(Target { variables, _demo: Some((process, memory)) })
 }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::OnceLock;
 
 use anyhow::{Context, Result, bail, ensure};
-use clap::{Args, value_parser};
+use clap::{ArgGroup, Args, value_parser};
 use cli_support::open::path_parser;
 use sdk::this_program;
 
@@ -19,16 +20,23 @@ const LAUNCHERS: [(&[&str], &str); 8] = [
     (&["screen"], "screen outcry exec -- python3 bot.py"),
     (&["zellij"], "zellij run -- outcry exec -- python3 bot.py"),
     (&["pm2"], "pm2 start outcry -- exec -- node bot.js"),
-    (
-        &["docker", "docker-compose", "podman", "nerdctl"],
-        "`outcry exec -- python3 bot.py` as the container's command",
-    ),
+    (&["docker", "docker-compose", "podman", "nerdctl"], "outcry exec --image IMAGE"),
     (&["systemd-run"], "systemd-run --user outcry exec -- python3 bot.py"),
     (&["systemctl", "supervisorctl"], "`outcry exec -- python3 bot.py` as the service's command"),
     (&["at", "batch"], "echo 'outcry exec -- python3 bot.py' | at now"),
 ];
 /// Programs that run their arguments as a command.
 const WRAPPERS: [&str; 6] = ["env", "sudo", "nohup", "setsid", "nice", "npx"];
+
+/// What `exec --check` prints if it makes no namespaces.
+pub const IN_CONTAINER: &str = "This container has no network, so a bot needs no namespaces.";
+
+/// A port of the machine's loopback address that leads to a port of the bot.
+#[derive(Debug, Clone, Copy)]
+pub struct PublishedPort {
+    pub outer: u16,
+    pub inner: u16,
+}
 
 /// What an isolated bot gets besides the exchange.
 #[derive(Debug, Clone, Default, Args)]
@@ -43,22 +51,33 @@ pub struct BotAccess {
     #[arg(long, value_name = "PORT", value_parser = value_parser!(u16).range(1..), value_delimiter = ',')]
     #[arg(help_heading = "Isolation")]
     pub forward: Vec<u16>,
+    /// Lead this TCP port of 127.0.0.1 to the bot, as for its web UI; 18080:8080 leads to its port 8080; may be repeated
+    #[arg(long, value_name = "[PORT:]PORT", value_parser = published_port, value_delimiter = ',')]
+    #[arg(help_heading = "Isolation")]
+    pub publish: Vec<PublishedPort>,
     /// A file of trusted CAs that the bot reads and that is not found automatically; may be repeated
     #[arg(long, value_name = "FILE", value_parser = path_parser(), help_heading = "Isolation")]
     pub ca_bundle: Vec<PathBuf>,
     /// Also lead this host name to the exchange; may be repeated
     #[arg(long, value_name = "HOST", value_parser = host_name, help_heading = "Isolation")]
     pub extra_host: Vec<String>,
+    /// Working folder of an image's own command
+    #[arg(long, hide = true, value_name = "DIR")]
+    pub bot_folder: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Default, Args)]
-#[command(mut_group("BotAccess", |it| it.requires("isolate")))]
+#[command(group(ArgGroup::new("isolated").multiple(true)))]
+#[command(mut_group("BotAccess", |it| it.requires("isolated")))]
 pub struct Isolation {
     /// Run the bot as `outcry exec` does: Binance's URLs lead to the exchange, and nothing else is reachable
-    #[arg(long, help_heading = "Isolation")]
+    #[arg(long, group = "isolated", help_heading = "Isolation")]
     pub isolate: bool,
     #[command(flatten)]
     access: BotAccess,
+    /// The result of [`Isolation::check`].
+    #[arg(skip)]
+    is_in_container: OnceLock<bool>,
 }
 
 impl Isolation {
@@ -69,13 +88,37 @@ impl Isolation {
             let output = Command::new(this_program()).args(["exec", "--check"]).output()?;
             let message = String::from_utf8_lossy(&output.stderr);
             ensure!(output.status.success(), "{}", message.trim().trim_start_matches("outcry: "));
+            self.is_in_container.get_or_init(|| output.stdout.starts_with(IN_CONTAINER.as_bytes()));
         }
         Ok(())
     }
 
+    fn is_in_container(&self) -> bool {
+        self.is_in_container.get() == Some(&true)
+    }
+
+    /// Says why only one copy of the bot can run at a time, if that is so.
+    pub fn reason_for_one_job(&self) -> Option<&'static str> {
+        if self.is_in_container() {
+            Some(
+                "one copy of the bot runs at a time, because all would share this container's ports",
+            )
+        } else if !self.access.publish.is_empty() {
+            Some("one copy of the bot runs at a time, because of --publish")
+        } else {
+            None
+        }
+    }
+
     /// The flags that were given with `--isolate`.
     pub fn flags(&self) -> Vec<String> {
-        let BotAccess { key_env, secret_env, forward, ca_bundle, extra_host } = &self.access;
+        let publish = self.access.publish.iter();
+        let publish = publish.map(|port| format!("--publish={}:{}", port.outer, port.inner));
+        self.flags_of_any_command().into_iter().chain(publish).collect()
+    }
+
+    fn flags_of_any_command(&self) -> Vec<String> {
+        let BotAccess { key_env, secret_env, forward, ca_bundle, extra_host, .. } = &self.access;
         let mut flags = Vec::from_iter(key_env.iter().map(|it| format!("--key-env={it}")));
         flags.extend(secret_env.iter().map(|it| format!("--secret-env={it}")));
         flags.extend(forward.iter().map(|it| format!("--forward={it}")));
@@ -84,18 +127,48 @@ impl Isolation {
         flags
     }
 
+    pub fn runs_command_of_image(&self) -> bool {
+        self.access.bot_folder.is_some()
+    }
+
     /// Returns the command that starts a bot with this environment.
     pub fn command(&self, bot: &[OsString], environment: &Environment) -> Result<Vec<OsString>> {
+        let mut flags = self.flags();
+        flags.extend(
+            self.access.bot_folder.iter().map(|path| format!("--bot-folder={}", path.display())),
+        );
+        self.under_exec(flags, bot, environment)
+    }
+
+    /// The same for a command that prepares or queries the bot. In a container, a running bot has Binance's ports.
+    pub fn helper_command(
+        &self,
+        words: &[OsString],
+        environment: &Environment,
+        is_beside_bot: bool,
+    ) -> Result<Vec<OsString>> {
+        if is_beside_bot && self.is_in_container() {
+            return Ok(words.to_vec());
+        }
+        self.under_exec(self.flags_of_any_command(), words, environment)
+    }
+
+    fn under_exec(
+        &self,
+        flags: Vec<String>,
+        command: &[OsString],
+        environment: &Environment,
+    ) -> Result<Vec<OsString>> {
         if !self.isolate {
-            return Ok(bot.to_vec());
+            return Ok(command.to_vec());
         }
         let url = environment.get("BASE_HTTP").context("the exchange has no address")?;
         let mut words = vec![this_program().into(), "exec".into(), format!("--url={url}").into()];
-        words.extend(self.flags().into_iter().map(OsString::from));
+        words.extend(flags.into_iter().map(OsString::from));
         if let Some(file) = blocked_hosts_file(environment) {
             words.extend(["--blocked-hosts".into(), file.into()]);
         }
-        Ok([&words, &["--".into()][..], bot].concat())
+        Ok([&words, &["--".into()][..], command].concat())
     }
 }
 
@@ -128,9 +201,19 @@ pub fn reject_launcher(command: &[OsString]) -> Result<()> {
     match LAUNCHERS.iter().find(|(names, _)| names.contains(&program.as_str())) {
         Some((_, example)) => bail!(
             "the bot was not started: {program} would run it outside the isolation, where it reaches the real \
-             Binance. Give the bot's own command after `--`, and let {program} run outcry: {example}"
+             Binance. Give the bot's own command after `--`, and start it like this: {example}"
         ),
         None => Ok(()),
+    }
+}
+
+fn published_port(text: &str) -> Result<PublishedPort, &'static str> {
+    let (outer, inner) = text.split_once(':').unwrap_or((text, text));
+    match (outer.parse(), inner.parse()) {
+        (Ok(outer @ 1..), Ok(inner @ 1..)) => Ok(PublishedPort { outer, inner }),
+        _ => {
+            Err("expected a port or two, as in 8080 or 18080:8080; the address is always 127.0.0.1")
+        }
     }
 }
 

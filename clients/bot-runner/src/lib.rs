@@ -4,6 +4,7 @@
 pub mod account;
 pub mod clock_control;
 pub mod generated;
+pub mod image;
 pub mod isolation;
 pub mod problems;
 pub mod process;

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use bot_runner::account::AccountFlags;
 use bot_runner::account::KeyKind;
 use bot_runner::generated::PriceFlags;
+use bot_runner::image::ImageFlags;
 use bot_runner::isolation::Isolation;
 use clap::{Args, ValueEnum, value_parser};
 use cli_support::open::path_parser;
@@ -102,9 +103,11 @@ pub struct Certify {
     pub account: AccountFlags,
     #[command(flatten)]
     pub isolation: Isolation,
+    #[command(flatten)]
+    pub container: ImageFlags,
     /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, FIX_OE, KEY_A, SECRET_A, SYMBOL, BOT_DIR and more
     /// as environment variables
-    #[arg(last = true, required_unless_present = "list", value_name = "COMMAND")]
+    #[arg(last = true, required_unless_present_any = ["list", "image"], value_name = "COMMAND")]
     pub command: Vec<OsString>,
 }
 
@@ -166,12 +169,15 @@ impl Certify {
         let restarts = if self.restarts { " --restarts" } else { "" };
         let futures = if self.futures { " --futures" } else { "" };
         let strict = if self.strict { " --strict" } else { "" };
-        let isolate = if self.isolation.isolate { " --isolate" } else { "" };
+        let isolate = self.isolation.isolate.then_some("--isolate");
+        let isolate = self.container.host_flags.as_deref().or(isolate);
+        let isolate = isolate.map_or(String::new(), |flags| format!(" {flags}"));
         let flags = [self.isolation.flags(), self.prices.flags(), self.account.flags()].concat();
         let flags = String::from_iter(flags.iter().map(|flag| format!(" {}", shell_word(flag))));
-        format!(
-            "outcry certify{futures}{given}{restarts}{strict}{isolate}{flags} -- {}",
-            self.command_line()
-        )
+        let mut line = format!("outcry certify{futures}{given}{restarts}{strict}{isolate}{flags}");
+        if !self.isolation.runs_command_of_image() {
+            line += &format!(" -- {}", self.command_line());
+        }
+        line
     }
 }

@@ -5,6 +5,7 @@
 
 #[cfg_attr(not(target_os = "linux"), path = "no_af_xdp.rs")]
 pub mod af_xdp;
+pub mod container;
 pub mod detach;
 pub mod faketime;
 pub mod idle_polls;

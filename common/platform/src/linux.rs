@@ -1,7 +1,7 @@
 //! The calls that only Linux has. On other systems, `not_linux.rs` takes the place of this file.
 #![allow(unsafe_code)]
 
-use std::ffi::CString;
+use std::ffi::{CStr, CString, OsStr};
 use std::io::{Read, Write};
 use std::net::UdpSocket;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
@@ -9,10 +9,12 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
-use std::{fs, io, ptr};
+use std::{env, fs, io, ptr};
 
-use rustix::process::{Pid, PidfdFlags, WaitOptions, getegid, geteuid, getpid, waitpid};
-use rustix::thread::futex;
+use rustix::process::{
+    self, DumpableBehavior, Pid, PidfdFlags, WaitOptions, getegid, geteuid, getpid, waitpid,
+};
+use rustix::thread::{self, CapabilitySet, CapabilitySets, futex};
 use rustix::time::{self, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 
 /// Settings that forbid namespaces to users: name, the value that does, and one that allows them.
@@ -36,11 +38,53 @@ pub fn enter_namespaces() -> io::Result<()> {
     });
     let remedy = match forbidding {
         Some((name, _, allows)) => format!("allow them with `sudo sysctl {name}={allows}`"),
-        None => "start a container with `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`".to_owned(),
+        None => "start a container with `--network none --dns 127.0.0.1`, which needs no namespaces, or with \
+                 `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`".to_owned(),
     };
     unshare().map_err(|error| {
         io::Error::other(format!("user namespaces are not allowed here ({error}): {remedy}"))
     })
+}
+
+/// Tries [`enter_namespaces`] in a child, because an attempt that fails halfway cannot be undone.
+pub fn may_enter_namespaces() -> bool {
+    let Ok(child) = crate::detach::fork() else { return false };
+    let Some(child) = child else {
+        // SAFETY: it has no precondition. The exit handlers belong to the original process.
+        unsafe { libc::_exit(unshare().is_err().into()) }
+    };
+    let ended = waitpid(Some(child), WaitOptions::empty());
+    matches!(ended, Ok(Some((_, status))) if status.exit_status() == Some(0))
+}
+
+/// Makes a program that has got capabilities from `setcap` an ordinary one. Otherwise its files in `/proc` belong to
+/// root, and it lacks the variables that the C library has removed, such as `LD_PRELOAD` and `TMPDIR`. It must have
+/// only one thread.
+pub fn give_up_file_capabilities() -> io::Result<()> {
+    let is_own_user = process::getuid() == geteuid() && process::getgid() == getegid();
+    // SAFETY: it takes no pointer.
+    let is_secure = unsafe { libc::getauxval(libc::AT_SECURE) } != 0;
+    if !is_secure || !is_own_user || thread::capabilities(None)?.permitted.is_empty() {
+        return Ok(());
+    }
+    let none = CapabilitySet::empty();
+    thread::set_capabilities(
+        None,
+        CapabilitySets { effective: none, permitted: none, inheritable: none },
+    )?;
+    process::set_dumpable_behavior(DumpableBehavior::Dumpable)?;
+    for variable in fs::read("/proc/self/environ")?.split(|byte| *byte == 0) {
+        if let Some(end @ 1..) = variable.iter().position(|byte| *byte == b'=') {
+            let [name, value] = [&variable[..end], &variable[end + 1..]].map(OsStr::from_bytes);
+            // SAFETY: no other thread exists.
+            unsafe { env::set_var(name, value) };
+        }
+    }
+    Ok(())
+}
+
+pub fn set_thread_name(name: &CStr) -> io::Result<()> {
+    Ok(thread::set_name(name)?)
 }
 
 fn unshare() -> io::Result<()> {

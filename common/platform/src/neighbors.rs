@@ -26,6 +26,13 @@ pub fn own_network_namespace() -> io::Result<String> {
     network_namespace_at(Path::new("/proc/self"))
 }
 
+/// Returns the paths to which the Unix sockets of this network namespace were bound.
+pub fn own_socket_paths() -> BTreeSet<PathBuf> {
+    let table = fs::read("/proc/self/net/unix").unwrap_or_default();
+    let table = String::from_utf8_lossy(&table);
+    table.lines().filter_map(inode_and_path).map(|(_, path)| path.into()).collect()
+}
+
 fn network_namespace_at(process: &Path) -> io::Result<String> {
     Ok(fs::read_link(process.join("ns/net"))?.to_string_lossy().into_owned())
 }
@@ -38,6 +45,12 @@ impl Neighbor {
     /// Returns `None` if it has ended, or belongs to another user.
     pub fn network_namespace(&self) -> Option<String> {
         network_namespace_at(&self.folder()).ok()
+    }
+
+    /// Whether it was started with this `NAME=VALUE`.
+    pub fn has_variable(&self, variable: &[u8]) -> bool {
+        let all = fs::read(self.folder().join("environ")).unwrap_or_default();
+        all.split(|byte| *byte == 0).any(|own| own == variable)
     }
 
     /// Returns the paths to which its Unix sockets were bound. It finds none for a process of another user.

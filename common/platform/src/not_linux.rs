@@ -1,5 +1,6 @@
 //! The functions of `linux.rs` on other systems.
 
+use std::ffi::CStr;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
@@ -11,6 +12,18 @@ fn unsupported<T>() -> io::Result<T> {
 }
 
 pub fn enter_namespaces() -> io::Result<()> {
+    unsupported()
+}
+
+pub fn may_enter_namespaces() -> bool {
+    false
+}
+
+pub fn give_up_file_capabilities() -> io::Result<()> {
+    Ok(())
+}
+
+pub fn set_thread_name(_name: &CStr) -> io::Result<()> {
     unsupported()
 }
 

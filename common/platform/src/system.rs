@@ -44,9 +44,14 @@ pub fn shared_memory() -> PathBuf {
     if is_portable() { env::temp_dir() } else { "/dev/shm".into() }
 }
 
-/// Makes a temporary folder, in shared memory if that is possible.
+/// Makes a temporary folder, in shared memory if that has room. A container has only 64 MB of it by default.
 pub fn memory_folder(prefix: &str) -> io::Result<TempDir> {
-    TempDir::with_prefix_in(prefix, shared_memory()).or_else(|_| TempDir::with_prefix(prefix))
+    const FREE_BYTES_MIN: u64 = 256 << 20;
+    let free =
+        rustix::fs::statvfs(shared_memory()).map_or(0, |space| space.f_bavail * space.f_frsize);
+    let in_memory =
+        (free >= FREE_BYTES_MIN).then(|| TempDir::with_prefix_in(prefix, shared_memory()));
+    in_memory.and_then(Result::ok).map_or_else(|| TempDir::with_prefix(prefix), Ok)
 }
 
 /// The average number of runnable threads in the last minute, rounded down; 0 if the system does not tell it.

@@ -4,6 +4,7 @@
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::LazyLock;
 use std::sync::atomic::Ordering::SeqCst;
 use std::{env, io};
@@ -71,6 +72,12 @@ impl VirtualClock {
         clock.shared().boot.store(start.cast_signed() - UPTIME_NS, SeqCst);
         clock.advance_to(start);
         Ok(clock)
+    }
+
+    /// Whether this system's shell can load the library. That of Alpine Linux cannot, and neither can its other programs.
+    pub fn is_loadable(&self) -> bool {
+        let output = Command::new("sh").args(["-c", ":"]).envs(self.variables()).output();
+        output.map_or(true, |output| output.status.success() && output.stderr.is_empty())
     }
 
     /// The ports on which the bot reaches the exchange, up to four. Others belong to servers that keep the real clock.

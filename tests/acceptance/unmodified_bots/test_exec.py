@@ -67,6 +67,20 @@ def test_another_server_is_reachable_only_if_it_is_forwarded(shell):
     assert shell.run(f"python3 with_database.py outcry exec --forward 5432 -- {query}").endswith("!")
 
 
+@pytest.mark.parametrize("command", ["exec", "backtest BTCUSDT_1m.csv --speed 1 --isolate"])
+def test_a_published_port_leads_to_the_bot_from_loopback_only(shell, command):
+    printed = shell.run(f"""
+        outcry {command} --publish 8000,9000:8000 -- python3 -m http.server --bind 127.0.0.1 8000 &
+        until curl -fs 127.0.0.1:8000/Ping.java > /dev/null; do kill -0 $!; done
+        curl -fsS 127.0.0.1:9000/Ping.java
+        curl -s 127.0.0.2:9000 || echo only loopback
+        kill $!; wait $! || true
+        outcry exec --publish 8000 -- echo free again""")
+    assert "class Ping" in printed
+    assert "only loopback" in printed
+    assert "free again" in printed
+
+
 def test_it_uses_the_exchange_of_a_data_folder_and_changes_nothing_outside(shell):
     shell.run(f"""
         outcry serve --demo --no-bots --data data --set tls.mode=off --ready-file ready &
@@ -100,10 +114,12 @@ def test_input_signals_and_the_exit_status_pass_through_and_nothing_is_left(shel
     ("command", "status"),
     [("exec", 125), ("certify --isolate", 2), ("backtest BTCUSDT_1m.csv --isolate", 2), ("drill bot --isolate", 1)],
 )
-def test_without_namespaces_the_bot_is_not_run(shell, command, status):
-    # The limit belongs to the new user namespace alone.
-    script = f"echo 0 > /proc/sys/user/max_user_namespaces; outcry {command} -- touch ran"
-    assert "sysctl user.max_user_namespaces=" in shell.run(f"unshare --map-root-user sh -ec '{script}'", status)
+def test_with_a_network_and_without_namespaces_the_bot_is_not_run(shell, command, status):
+    # The limit belongs to the new user namespace alone, and both ends of the link stay in the new network.
+    link = "PATH=$PATH:/usr/sbin:/sbin ip link add eth0 type veth peer name eth1"
+    script = f"{link}; echo 0 > /proc/sys/user/max_user_namespaces; outcry {command} -- touch ran"
+    printed = shell.run(f"unshare --map-root-user --net sh -ec '{script}'", status)
+    assert "sysctl user.max_user_namespaces=" in printed
     assert not (shell.folder / "ran").exists()
 
 

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use bot_runner::clock_control::Uncontrolled;
+use platform::virtual_clock::VirtualClock;
 
 use super::finished::FinishedRun;
 use super::group::Group;
@@ -53,6 +54,10 @@ fn run_simulated<'a>(
     calm: &Scenario,
     progress: &mut Progress,
 ) -> Result<Option<FirstRun<'a>>> {
+    if VirtualClock::create(plan.folder, 0).is_ok_and(|clock| !clock.is_loadable()) {
+        let cause = "the clock library needs glibc 2.30 or newer, which this system or image lacks";
+        return Err(Uncontrolled(cause.to_owned()).into());
+    }
     let mut plan = Plan { timing: Timing::Simulated { pause: 0 }, ..plan };
     let mut standing = None;
     if plan.options.market.is_empty() {

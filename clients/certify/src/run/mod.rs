@@ -60,6 +60,7 @@ pub(crate) fn run_all(
 ) -> Result<()> {
     check_user_rules(options, scenarios, folder, stop)?;
     let mut progress = Progress::new();
+    options.isolation.reason_for_one_job().into_iter().for_each(|reason| progress.notice(reason));
     let moving = &with_moving_market(options);
     for seed in options.seed..options.seed + options.seeds {
         let plan = Plan {

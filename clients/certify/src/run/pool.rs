@@ -36,7 +36,8 @@ fn cores() -> usize {
 pub(super) fn workers(plan: Plan<'_>) -> usize {
     let options = plan.options;
     let per_core = if plan.timing.is_simulated() { SIMULATED_JOBS_PER_CORE } else { JOBS_PER_CORE };
-    let wanted = options.port.map(|_| 1).or(options.jobs).map(usize::from);
+    let shares_ports = options.port.is_some() || options.isolation.reason_for_one_job().is_some();
+    let wanted = shares_ports.then_some(1).or(options.jobs).map(usize::from);
     wanted.unwrap_or((cores() * per_core).min(JOBS_DEFAULT_MAX))
 }
 

@@ -133,7 +133,9 @@ impl<'a> Trial<'a> {
     /// Runs a shell command in the bot's environment, and returns its output.
     fn shell(&mut self, script: &str) -> Result<String> {
         let (words, output) = (["sh", "-c", script].map(OsString::from), Output::default());
-        let words = self.plan.options.isolation.command(&words, &self.setup.environment)?;
+        let isolation = &self.plan.options.isolation;
+        let words =
+            isolation.helper_command(&words, &self.setup.environment, self.bot.is_some())?;
         let mut process = bot::start(&words, &self.setup.environment, &output)?;
         process.close_input();
         let end = now() + self.patience;

@@ -27,6 +27,8 @@ pub(crate) unsafe extern "C" fn shared() -> &'static SharedClock {
     static MAP: AtomicPtr<SharedClock> = AtomicPtr::new(null_mut());
     extern "C" fn interrupt(_: i32) {}
     if MAP.load(SeqCst).is_null() {
+        // musl and older versions of glibc lack this function, and may load the library all the same.
+        find("pthread_cond_clockwait\0");
         let file = open(getenv(VARIABLE.as_ptr()), O_RDWR_CLOEXEC);
         let map = mmap(null_mut(), size_of::<SharedClock>(), PROT_READ_WRITE, MAP_SHARED, file, 0);
         if map as isize == -1 {

@@ -1,0 +1,147 @@
+//! `--image`: runs the same command of this program in a container of the bot's image (docs/guides/containers.md).
+//!
+//! The container has no network, so it is the isolation. It keeps the image's user, who may not be able to write to the
+//! host's folders. So the results are written inside, and handed over at the end.
+
+mod arguments;
+mod engine;
+mod program;
+pub mod results;
+
+use std::ffi::OsString;
+use std::io::{self, IsTerminal};
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
+use std::{env, fs};
+
+use anyhow::{Context, Result, ensure};
+use backtest::progress::notice;
+use bot_runner::image::ImageFlags;
+use cli_support::text::{command_line, shell_word};
+
+use self::arguments::Arguments;
+use self::engine::{Engine, Image};
+use self::results::Results;
+
+const PROGRAM: &str = "/outcry/outcry";
+const CURRENT_FOLDER: &str = "/outcry/current";
+
+/// Returns the exit code of the command in the container.
+pub fn run(flags: &ImageFlags, name: &str, stop: &AtomicBool) -> Result<u8> {
+    let mut results = Results::new()?;
+    let mut arguments = Arguments::of_this_process(&mut results)?;
+    let engine = Engine::find(flags.engine.as_deref())?;
+    let image = engine.inspect(name)?;
+    let program = program::find(flags.linux_program.as_deref(), &image.architecture)?;
+    arguments.words.push(format!("--host-flags={}", host_flags(flags)).into());
+    if arguments.command.is_empty() {
+        let Image { command, folder, .. } = image;
+        ensure!(!command.is_empty(), "{name} has no command of its own: give the bot's after `--`");
+        arguments.words.push(format!("--bot-folder={folder}").into());
+        arguments.command.extend(command.into_iter().map(OsString::from));
+    }
+    let container = results.name();
+    let has_terminal =
+        io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
+    let mut words = Vec::from(["run", "--rm", "--name", &container].map(OsString::from));
+    words.extend(has_terminal.then_some("--tty".into()));
+    words.extend((has_terminal || !io::stdin().is_terminal()).then_some("--interactive".into()));
+    words.extend(options(flags, &program, &results, &arguments)?);
+    words.push(name.into());
+    words.extend(arguments.words.into_iter().chain(["--".into()]).chain(arguments.command));
+    notice(&format!("{} {}", engine.name(), without_values(&words)));
+    let code = engine.run(&words, &container, has_terminal, stop)?;
+    results.collect()?;
+    Ok(code)
+}
+
+fn options(
+    flags: &ImageFlags,
+    program: &Path,
+    results: &Results,
+    arguments: &Arguments,
+) -> Result<Vec<OsString>> {
+    let mut words = Vec::new();
+    let mut add = |option: &str, value: OsString| words.extend([option.into(), value]);
+    add("--network", "none".into());
+    // Podman lacks this default of Docker. Binance's ports and that of DNS are below 1024.
+    add("--sysctl", "net.ipv4.ip_unprivileged_port_start=0".into());
+    add("--shm-size", "1g".into());
+    // With SELinux, a container cannot read a mounted folder unless its labels are changed or ignored.
+    if platform::container::has_selinux() {
+        add("--security-opt", "label=disable".into());
+    }
+    // Podman rejects --dns without a network.
+    let resolver_file = results.private_folder().join("resolv.conf");
+    results::write_readable(&resolver_file, "nameserver 127.0.0.1\n")?;
+    add("--volume", volume(&resolver_file, "/etc/resolv.conf", ":ro")?);
+    add("--volume", volume(program, PROGRAM, ":ro")?);
+    add("--volume", volume(&env::current_dir()?, CURRENT_FOLDER, "")?);
+    add("--volume", volume(&results.shared_folder(), results::SHARED_FOLDER, "")?);
+    for (source, target) in &arguments.outer_inputs {
+        add("--volume", volume(source, target, ":ro")?);
+    }
+    for given in &flags.volume {
+        add("--volume", with_absolute_source(given)?);
+    }
+    flags.env_file.iter().for_each(|file| add("--env-file", file.into()));
+    flags.env.iter().for_each(|variable| add("--env", variable.into()));
+    add("--env", format!("TMPDIR={}", results::TEMPORARY_FOLDER).into());
+    flags.user.iter().for_each(|user| add("--user", user.into()));
+    add("--workdir", CURRENT_FOLDER.into());
+    add("--entrypoint", PROGRAM.into());
+    Ok(words)
+}
+
+fn volume(source: &Path, target: impl AsRef<Path>, mode: &str) -> Result<OsString> {
+    let paths = [source, target.as_ref()];
+    for path in paths {
+        ensure!(
+            !path.to_string_lossy().contains(':'),
+            "cannot mount {}, because its path has a colon: rename it",
+            path.display()
+        );
+    }
+    let [source, target] = paths.map(Path::as_os_str);
+    Ok(OsString::from_iter([source, ":".as_ref(), target, mode.as_ref()]))
+}
+
+/// Older engines take no relative path, and Docker would make a missing folder that belongs to root.
+fn with_absolute_source(given: &str) -> Result<OsString> {
+    let Some((source, rest)) = given.split_once(':').filter(|_| given.starts_with(['.', '/']))
+    else {
+        return Ok(given.into());
+    };
+    let source = fs::canonicalize(source).with_context(|| format!("--volume {given}: {source}"))?;
+    Ok(OsString::from_iter([source.as_os_str(), ":".as_ref(), rest.as_ref()]))
+}
+
+/// The flags for a command line that repeats the run. It goes into reports, so it only names the variables.
+fn host_flags(flags: &ImageFlags) -> String {
+    let mut words = Vec::new();
+    let mut add = |name: &str, value: &str| words.push(format!("--{name} {}", shell_word(value)));
+    flags.image.iter().for_each(|image| add("image", image));
+    flags.volume.iter().for_each(|volume| add("volume", volume));
+    flags.env.iter().for_each(|variable| add("env", variable_name(variable)));
+    flags.env_file.iter().for_each(|file| add("env-file", &file.to_string_lossy()));
+    flags.user.iter().for_each(|user| add("user", user));
+    flags.engine.iter().for_each(|engine| add("engine", &engine.to_string_lossy()));
+    flags.linux_program.iter().for_each(|file| add("linux-program", &file.to_string_lossy()));
+    words.join(" ")
+}
+
+fn variable_name(variable: &str) -> &str {
+    variable.split_once('=').map_or(variable, |(name, _)| name)
+}
+
+/// The command line without the values of variables, which may be secrets.
+fn without_values(words: &[OsString]) -> String {
+    let mut shown = words.to_vec();
+    for (index, pair) in words.windows(2).enumerate().filter(|(_, pair)| pair[0] == "--env") {
+        let variable = pair[1].to_string_lossy();
+        if variable_name(&variable) != "TMPDIR" {
+            shown[index + 1] = variable_name(&variable).into();
+        }
+    }
+    command_line(&shown)
+}
