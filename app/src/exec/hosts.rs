@@ -164,6 +164,15 @@ mod tests {
     }
 
     #[test]
+    fn the_compose_file_has_all_names_but_those_of_fix() {
+        let file = include_str!("../../../packages/deploy/compose-bot.yml");
+        let words = BTreeSet::from_iter(file.split([' ', ',']));
+        for (name, address) in Hosts::with(&[]).0 {
+            assert_eq!(words.contains(name.as_str()), address != FIX_ADDRESS, "{name}");
+        }
+    }
+
+    #[test]
     fn a_query_that_is_cut_short_gets_no_response() {
         for length in 0..QUERY.len() - "options".len() {
             assert!(Question::parse(&QUERY[..length]).is_none(), "{length}");

@@ -51,6 +51,12 @@ pub(super) fn open(config: &Config) -> Result<Acceptor> {
     let certificates = Certificates::open(source(&config.local)?).context("TLS")?;
     let acceptor =
         Acceptor::new(settings.mode, certificates.load(SystemTime::now()).context("TLS")?);
+    if let Some(folder) = &settings.trust_folder {
+        let ca = ca_file(&config.local)
+            .context("tls.trust_folder needs the local CA: leave it out, or tls.certificate")?;
+        crate::trust_files::write(folder, &std::fs::read_to_string(ca)?)
+            .with_context(|| format!("tls.trust_folder: cannot write to {}", folder.display()))?;
+    }
     let (hang_ups, handler) = UnixStream::pair()?;
     hang_ups.set_read_timeout(Some(WARNING_INTERVAL))?;
     // A plain demo must still end when its terminal is closed.

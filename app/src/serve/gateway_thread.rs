@@ -165,6 +165,7 @@ impl GatewayThread {
             _ => None,
         };
         let fix = std::mem::take(&mut port.fix);
+        let extra_ports = std::mem::take(&mut port.extra);
         let mut fix_addresses = FixAddresses::new();
         for (role, listener) in &fix {
             let address = listener.local_addr()?;
@@ -187,7 +188,7 @@ impl GatewayThread {
         let queue = Arc::downgrade(&apis.gateway.views().queue);
         let view_thread = ViewThread { queue, fix: Arc::downgrade(&apis.fix) };
         let thread = spawn(thread_names::ORDERS, move || {
-            gateway::server::run(&apis, faults, listener, fix, wake_pipe)?;
+            gateway::server::run(&apis, faults, listener, extra_ports, fix, wake_pipe)?;
             Ok(apis)
         })?;
         let bots = match (&start.demo, &demo) {

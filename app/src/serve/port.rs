@@ -1,5 +1,6 @@
 //! The gateway's listening port, and the fallback server that holds it during start-up.
 
+use std::net::SocketAddr;
 use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 
@@ -17,7 +18,8 @@ use super::threads::{joined, runtime, spawn};
 /// Responds that the exchange is starting, until it has started. Dropping it frees the port at once.
 pub(super) struct Port {
     listener: std::net::TcpListener,
-    /// Their connections wait in the backlog until the gateway runs.
+    /// The connections of these two wait in the backlog until the gateway runs.
+    pub(super) extra: Vec<std::net::TcpListener>,
     pub(super) fix: Vec<(gateway_fix::Role, std::net::TcpListener)>,
     fallback: Arc<Fallback>,
     thread: FallbackThread,
@@ -34,7 +36,12 @@ pub(super) struct FallbackThread {
 impl Port {
     /// Binds the port and loads its certificate. This comes first, so that either fails before the recovery.
     pub(super) fn take(start: &mut Startup<'_>) -> Result<Port> {
-        let (listener, fix) = (bind(start)?, fix_ports::bind(start)?);
+        let address = start.config.local.listen;
+        let listener = bind(start, address, "choose another with --listen, or port 0")?;
+        let extra = start.config.local.extra_ports.iter().map(|port| {
+            bind(start, SocketAddr::new(address.ip(), *port), "change server.extra_ports")
+        });
+        let (extra, fix) = (extra.collect::<Result<_>>()?, fix_ports::bind(start)?);
         start.open_tls()?;
         let fallback = Arc::new(Fallback::new(start.config.local.gateway.clone()));
         let (server, shared) =
@@ -55,7 +62,7 @@ impl Port {
             })
         })?;
         let thread = FallbackThread { started: Some(started), thread: Some(thread) };
-        Ok(Port { listener, fix, fallback, thread, has_stepped_aside })
+        Ok(Port { listener, extra, fix, fallback, thread, has_stepped_aside })
     }
 
     /// The node runs: `/readyz` and the admin routes about the cluster show its state from now on.
@@ -63,7 +70,7 @@ impl Port {
         self.fallback.set_host(options, Arc::clone(host));
     }
 
-    pub(super) fn address(&self) -> Result<std::net::SocketAddr> {
+    pub(super) fn address(&self) -> Result<SocketAddr> {
         Ok(self.listener.local_addr()?)
     }
 
@@ -96,12 +103,10 @@ impl Drop for FallbackThread {
     }
 }
 
-fn bind(start: &Startup<'_>) -> Result<std::net::TcpListener> {
-    let address = start.config.local.listen;
+fn bind(start: &Startup<'_>, address: SocketAddr, advice: &str) -> Result<std::net::TcpListener> {
     start.check_demo_is_local(address)?;
-    let listener = std::net::TcpListener::bind(address).with_context(|| {
-        format!("cannot listen on {address}; choose another with --listen, or port 0")
-    })?;
+    let listener = std::net::TcpListener::bind(address)
+        .with_context(|| format!("cannot listen on {address}; {advice}"))?;
     listener.set_nonblocking(true)?;
     if start.embedding.is_some() || platform::virtual_clock::is_in_use() {
         // Only a virtual clock depends on it.

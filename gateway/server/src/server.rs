@@ -51,6 +51,7 @@ pub fn run(
     apis: &Apis,
     faults: Option<Arc<Faults>>,
     listener: net::TcpListener,
+    extra_ports: Vec<net::TcpListener>,
     fix_ports: Vec<(gateway_fix::Role, net::TcpListener)>,
     wake_pipe: Option<OwnedFd>,
 ) -> io::Result<()> {
@@ -64,7 +65,9 @@ pub fn run(
             fix.push((role, TcpListener::from_std(listener)?));
         }
         let listener = TcpListener::from_std(listener)?;
-        serve(apis, faults, threads, listener, fix).await.map_err(io::Error::other)
+        let extra_ports =
+            extra_ports.into_iter().map(TcpListener::from_std).collect::<io::Result<_>>()?;
+        serve(apis, faults, threads, listener, extra_ports, fix).await.map_err(io::Error::other)
     });
     served
         .map_err(|error| io::Error::other(format!("cannot start the gateway's threads: {error}")))?
@@ -106,6 +109,7 @@ async fn serve(
     faults: Option<Arc<Faults>>,
     threads: Threads,
     listener: TcpListener,
+    extra_ports: Vec<TcpListener>,
     fix_ports: Vec<(gateway_fix::Role, TcpListener)>,
 ) -> Result<(), EventLogError> {
     let (gateway, mut pumps) = (&apis.gateway, JoinSet::new());
@@ -137,6 +141,11 @@ async fn serve(
     for (role, listener) in fix_ports {
         let port = port.lanes(&gateway.options).open_other(listener);
         tokio::spawn(gateway_fix::accept(Arc::clone(&apis.fix), faults.clone(), role, port));
+    }
+    for listener in extra_ports {
+        let port = port.lanes(&gateway.options).open_other(listener);
+        let app = App::new(routes.clone(), faults.clone()).with_lag_of(&gateway.host);
+        tokio::spawn(accept(port, app, head_bytes_max, stopping.clone()));
     }
     if let Some(faults) = &faults {
         let lanes = port.lanes(&gateway.options);

@@ -20,6 +20,7 @@ impl Layers {
     pub(crate) fn new() -> Layers {
         let local = Local {
             listen: SocketAddr::from(([127, 0, 0, 1], 8080)),
+            extra_ports: Vec::new(),
             demo_may_be_remote: false,
             demo_extras: DemoExtras::default(),
             tls: TlsSettings::default(),

@@ -43,6 +43,8 @@ pub enum Fused {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Local {
     pub listen: SocketAddr,
+    /// Further ports on the address of `listen`.
+    pub extra_ports: Vec<u16>,
     /// The demo may listen beyond this machine.
     pub demo_may_be_remote: bool,
     pub demo_extras: DemoExtras,
@@ -115,6 +117,8 @@ pub struct TlsSettings {
     pub key: Option<PathBuf>,
     /// More names for the local CA's certificate.
     pub names: Vec<String>,
+    /// Where the files go with which clients trust the local CA.
+    pub trust_folder: Option<PathBuf>,
 }
 
 /// The nodes that share one log.

@@ -87,7 +87,7 @@ impl LanePorts {
         }
     }
 
-    /// Opens a port of another protocol, which is not a lane.
+    /// Opens a further port, which is not a lane.
     pub fn open_other(&self, listener: TcpListener) -> Port {
         Port { lane: None, ..self.open(listener, 0) }
     }

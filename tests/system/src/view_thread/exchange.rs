@@ -147,7 +147,9 @@ impl Exchange {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
-        let thread = thread::spawn(move || run(&apis, None, listener, Vec::new(), None).unwrap());
+        let thread = thread::spawn(move || {
+            run(&apis, None, listener, Vec::new(), Vec::new(), None).unwrap()
+        });
         Exchange { node: link.node, gateway, address, stop, thread: Some(thread) }
     }
 

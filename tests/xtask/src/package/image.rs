@@ -53,6 +53,8 @@ fn files(parts: &Parts<'_>) -> Result<Vec<Entry>> {
         Entry::file("licenses/LICENSE-MIT", read(parts.root, "LICENSE-MIT")?),
         Entry::program("outcry", &parts.program),
         Entry::folder("tmp/", 0o1777, 0),
+        // For `tls.trust_folder`. A new volume gets the owner of the folder on which it is mounted.
+        Entry::folder("trust/", 0o755, USER),
     ])
 }
 

@@ -3,7 +3,7 @@
 use crate::local::setting::Field::{Micros, Millis, Seconds, U32, Usize};
 use crate::local::setting::Value::{AutoOr, Flag, Number, Text};
 use crate::local::setting::{IDEMPOTENCY_WINDOW, Setting, choice};
-use crate::local::values::{listen, origins};
+use crate::local::values::{items, listen, origins};
 
 pub(super) const SETTINGS: &[Setting] = &[
     Setting {
@@ -15,6 +15,16 @@ pub(super) const SETTINGS: &[Setting] = &[
              0 picks a free port",
             |local, text| listen(text).map(|address| local.listen = address),
         ),
+    },
+    Setting {
+        key: "server.extra_ports",
+        default: "",
+        about: "Further ports on that address, such as Binance's 443 and 9443 [in a \
+                container](../guides/containers.md#run-it-beside-the-demo).",
+        value: Text("a list of ports", |local, text| {
+            let ports = items(text).map(|port| port.parse().ok().filter(|port| *port > 0));
+            ports.collect::<Option<_>>().map(|ports| local.extra_ports = ports)
+        }),
     },
     Setting {
         key: "server.sockets_max",

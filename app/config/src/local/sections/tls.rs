@@ -4,7 +4,7 @@ use tls::Mode;
 
 use crate::local::setting::Value::{PemFile, Text};
 use crate::local::setting::{Setting, choice};
-use crate::local::values::items;
+use crate::local::values::{items, path};
 
 pub(super) const SETTINGS: &[Setting] = &[
     Setting {
@@ -43,5 +43,15 @@ pub(super) const SETTINGS: &[Setting] = &[
                 items(text).all(tls::is_name).then(|| local.tls.names = names)
             },
         ),
+    },
+    Setting {
+        key: "tls.trust_folder",
+        default: "",
+        about: "Folder to which each start writes the files with which [clients trust the local \
+                CA](../operate/tls.md#trust-the-ca). They hold no secret.",
+        value: Text("a path; empty: none", |local, text| {
+            local.tls.trust_folder = if text.is_empty() { None } else { Some(path(text)?) };
+            Some(())
+        }),
     },
 ];
