@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 from first_trade import trade
-from install import empty_debian
 from support.commands import run
+from support.debian import empty_debian
 from support.dist import DEB, WHEEL, package
 from support.exchange import launch
 from support.skips import skip

@@ -1,13 +1,12 @@
-"""Puts an empty Debian with Python into the cache."""
+"""An empty Debian with Python, for tests that need a system of their own."""
 
-import os
-import shutil
 from pathlib import Path
 
 from support.packages import cached, run_installer
 
 # Its C library is another one than the program has inside, and it has a plug-in for names.
 SUITE = "trixie"
+PYTHON_VERSION = "3.13"
 INCLUDED = "python3,python3-pip,libnss-myhostname"
 
 
@@ -19,7 +18,3 @@ def empty_debian() -> Path:
         run_installer("mmdebstrap", *options, SUITE, folder / "root.tar")
 
     return cached("debian", [SUITE, INCLUDED], fill) / "root.tar"
-
-
-if __name__ == "__main__" and os.geteuid() == 0 and shutil.which("mmdebstrap"):
-    empty_debian()

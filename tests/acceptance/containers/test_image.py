@@ -1,0 +1,96 @@
+"""`--image` runs a command in the bot's image, and leaves its results on the host."""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+from conftest import KEYS
+from support.commands import background
+from support.paths import ROOT
+
+
+@pytest.fixture
+def outcry(binary, engine):
+    return lambda command, *arguments: [
+        binary,
+        command,
+        "--engine",
+        engine.program,
+        "--image",
+        engine.image,
+        *arguments,
+    ]
+
+
+def test_a_command_runs_in_the_current_folder_with_volumes_and_variables(outcry, call, here, tmp_path):
+    (here / "note").write_text("of the folder\n")
+    (tmp_path / "other").write_text("of the volume\n")
+    options = ["--volume", "../other:/etc/other:ro", "--env", "TOKEN=top secret", *KEYS]
+    script = "cat note /etc/other; echo ${#TOKEN}; grep -c : /proc/net/dev; python3 /app/bot.py once; exit 7"
+    printed = call(*outcry("exec", *options, "--", "sh", "-c", script), status=7)
+    assert "of the folder\nof the volume\n10\n" in printed
+    assert all(line in printed for line in ["user 1234", "status closed", "streamed bid", " --network none "])
+    assert "top secret" not in printed
+    assert [path.name for path in here.iterdir()] == ["note"]
+
+
+def test_certify_runs_the_images_own_command_and_hands_over_its_results(binary, outcry, call, here, tmp_path):
+    reports = ["--report", "report.html", "--report", tmp_path / "report.json"]
+    printed = call(*outcry("certify", "--only", "timeout-placed", *KEYS, *reports), status=1)
+    assert "run in real time" not in printed
+    assert "timeout-placed" in (here / "report.html").read_text()
+    assert (here / "report.html").stat().st_uid == os.getuid()
+    (kept, *_) = re.findall(r'"folder": ?"([^"]+)"', (tmp_path / "report.json").read_text())
+    assert (Path(kept) / "record.jsonl").exists()
+    shutil.rmtree(Path(kept).parent)
+    again = shlex.split(re.search(r"outcry (certify .*)", printed[printed.rindex("outcry certify --only") :])[1])
+    assert "--image" in again
+    assert "--" not in again
+    again[again.index("timeout-placed")] = "calm"
+    call(binary, *again)
+
+
+def test_a_backtest_reads_and_writes_files_outside_the_current_folder(binary, outcry, call, here, tmp_path):
+    candles = shutil.copy(ROOT / "clients/examples/BTCUSDT_1h.csv", tmp_path)
+    options = [candles, "--from", "2024-03-01", "--to", "2024-03-02", "--skip-idle", *KEYS]
+    call(*outcry("backtest", *options, "--env", "PAUSE=3600", "--json", "../result.json", "--data", "data"))
+    assert json.loads((tmp_path / "result.json").read_text())["fills"] == 24
+    call(binary, "verify", "data")
+    call(*outcry("backtest", *options, "--vary", "PAUSE=3600,7200", "--csv", "runs.csv"))
+    assert len((here / "runs.csv").read_text().splitlines()) == 3
+
+
+def test_ctrl_c_stops_the_bot_with_one_signal(outcry, where):
+    bot = "trap 'echo stopped; exit 3' TERM; trap 'echo interrupted' INT; echo started; while :; do sleep 0.1; done"
+    command = outcry("exec", "--", "sh", "-c", bot)
+    with background(command, stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, **where) as process:
+        assert process.stdout.readline() == "started\n"
+        os.killpg(process.pid, signal.SIGINT)
+        assert (process.stdout.read(), process.wait()) == ("stopped\n", 3)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "advice"),
+    [
+        (["--linux-program", "/bin/sh"], "cargo xtask package --target"),
+        (["--publish", "8080"], "use Compose"),
+        (["--volume", "./missing:/missing"], "--volume ./missing"),
+    ],
+)
+def test_what_cannot_work_is_rejected_before_the_start(binary, stand_in, call, arguments, advice):
+    command = [binary, "exec", "--engine", stand_in.program, "--image", stand_in.image, *arguments]
+    assert advice in call(*command, status=125)
+
+
+def test_an_image_for_another_processor_needs_its_own_program(binary, stand_in, call, tmp_path):
+    (described,) = json.loads(Path(stand_in.image).read_text())
+    other = {"amd64": "arm64", "arm64": "amd64"}[described["Architecture"]]
+    (tmp_path / "image.json").write_text(json.dumps([described | {"Architecture": other}]))
+    printed = call(binary, "certify", "--engine", stand_in.program, "--image", tmp_path / "image.json", status=2)
+    assert f"a static Linux build of outcry for {other}" in printed
