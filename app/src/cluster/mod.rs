@@ -158,7 +158,7 @@ fn prepare(
     let before = folder.join("node-1.toml");
     let mut venue =
         if before.exists() { Venue::of_file(&before)?.with_contracts()? } else { Venue::demo()? };
-    venue.add_market(market, !before.exists())?;
+    venue.add_market(market, !folder.join("node-1").exists())?;
     venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;
     let config = crate::commands::load(
