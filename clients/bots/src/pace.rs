@@ -1,4 +1,4 @@
-//! How often a bot acts in a symbol. Each of its orders goes into the log, so it slows down where nobody watches.
+//! Slows the demo's bots down in the symbols that no client watches, because each of their orders goes into the log.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,4 +1,4 @@
-//! What this program needs to know and to do inside a container.
+//! Support for containers: lists network interfaces, detects SELinux, and acts as the init process.
 #![allow(unsafe_code)]
 
 use std::collections::BTreeSet;

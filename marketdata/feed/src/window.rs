@@ -1,4 +1,4 @@
-//! How far a book is known if the venue sends only a window of its best levels, as Bitget does.
+//! Tracks the known price range of a book whose venue sends only a window of the best levels, as Bitget does.
 //!
 //! A level that leaves the window is sent as removed, although its orders stay. So nothing is known beyond the deepest
 //! level. Levels that enter the window are sent too, but Bitget does not promise that. So they extend what is known

@@ -1,4 +1,4 @@
-//! What the name and the folders of a file say about its venue and its market.
+//! Infers a file's venue and market, spot or futures, from its name and its folders.
 
 use crate::input::Input;
 use crate::symbol::is_quote;
