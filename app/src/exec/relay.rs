@@ -86,7 +86,8 @@ impl Relay {
     pub(super) fn spawn(self, listeners: Vec<OwnedFd>) -> io::Result<()> {
         let relay = Arc::new(self);
         for listener in listeners {
-            let (listener, relay) = (TcpListener::from_std(listener.into())?, Arc::clone(&relay));
+            let listener = TcpListener::from_std(listener.into())?;
+            let relay = Arc::clone(&relay);
             tokio::spawn(accept(listener, move |client| Arc::clone(&relay).serve(client)));
         }
         Ok(())

@@ -57,7 +57,8 @@ impl Engine {
             output = inspect()?;
         }
         let described: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-        let (described, config) = (&described[0], &described[0]["Config"]);
+        let described = &described[0];
+        let config = &described["Config"];
         ensure!(
             described["Os"] == "linux",
             "{} does not describe {image} as an image for Linux: choose one that is",

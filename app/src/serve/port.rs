@@ -41,7 +41,8 @@ impl Port {
         let extra = start.config.local.extra_ports.iter().map(|port| {
             bind(start, SocketAddr::new(address.ip(), *port), "change server.extra_ports")
         });
-        let (extra, fix) = (extra.collect::<Result<_>>()?, fix_ports::bind(start)?);
+        let extra = extra.collect::<Result<_>>()?;
+        let fix = fix_ports::bind(start)?;
         start.open_tls()?;
         let fallback = Arc::new(Fallback::new(start.config.local.gateway.clone()));
         let (server, shared) =

@@ -56,7 +56,8 @@ pub fn stay_as_init() -> io::Result<Option<u8>> {
     crate::linux::adopt_orphans()?;
     // SAFETY: the sets consist of integers, and the calls write only to them.
     let (awaited, earlier) = unsafe {
-        let (mut awaited, mut earlier) = (mem::zeroed(), mem::zeroed());
+        let mut awaited = mem::zeroed();
+        let mut earlier = mem::zeroed();
         libc::sigemptyset(&mut awaited);
         for signal in FORWARDED_SIGNALS.into_iter().chain([SIGCHLD]) {
             libc::sigaddset(&mut awaited, signal);
