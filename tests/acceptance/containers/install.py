@@ -2,11 +2,10 @@
 
 import os
 import shutil
-import sys
 from pathlib import Path
 
 from support.debian import PYTHON_VERSION, empty_debian
-from support.packages import cached, run_installer
+from support.packages import cached, python_packages, run_installer
 
 CCXT = "ccxt==4.5.90"
 USERS = {"root": "/root", "bot": "/home/bot"}
@@ -22,7 +21,7 @@ def bot_system() -> Path:
         # An engine provides this file. The copy of the host's would send lookups elsewhere.
         (root / "etc/resolv.conf").write_text("nameserver 192.0.2.1\n")
         wheels = ["--only-binary=:all:", f"--python-version={PYTHON_VERSION}", f"--dest={root}/wheels"]
-        run_installer(sys.executable, "-m", "pip", "download", *wheels, CCXT)
+        run_installer(python_packages("pip") / "pip", "download", *wheels, CCXT)
         chroot = shutil.which("chroot", path=f"{os.environ['PATH']}:/usr/sbin") or "chroot"
         run_installer(chroot, root, "/usr/sbin/useradd", "--create-home", "--uid=1234", "bot")
         options = ["--user", "--break-system-packages", "--no-index", "--find-links=/wheels"]
