@@ -198,6 +198,9 @@ pub struct Cluster {
     /// Symbols to generate in place of the default ones, as in SOLUSDT,ETH/BTC,DOGEUSDT.P
     #[arg(long, value_delimiter = ',')]
     pub symbols: Vec<String>,
+    /// Serve other venues' order books and their imbalance at every node, as with `outcry serve --feed`
+    #[arg(long, value_name = "BOOK,…", value_delimiter = ',')]
+    pub feed: Vec<String>,
     #[command(flatten)]
     pub prices: PriceFlags,
     #[command(flatten)]

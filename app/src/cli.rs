@@ -1,8 +1,9 @@
 //! The subcommands of `outcry`. No other module of the library uses this one.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::error::{ContextKind, ContextValue};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser, Subcommand};
 use inspect::point_in_time::PointInTime;
 
@@ -32,7 +33,8 @@ pub struct Cli {
 impl Cli {
     /// Parses this process's arguments, or exits with an error.
     pub fn parse_or_exit() -> Cli {
-        Cli::try_parse().unwrap_or_else(|error| with_tip(error).exit())
+        let arguments = Vec::from_iter(std::env::args_os());
+        Cli::try_parse_from(&arguments).unwrap_or_else(|error| with_tip(error, &arguments).exit())
     }
 
     pub fn completions(shell: clap_complete::Shell) -> Vec<u8> {
@@ -42,13 +44,40 @@ impl Cli {
     }
 }
 
-/// Newcomers type `outcry demo`, which no command's name resembles.
-fn with_tip(mut error: clap::Error) -> clap::Error {
-    if error.get(ContextKind::InvalidSubcommand) == Some(&ContextValue::String("demo".to_owned())) {
-        let tips = vec!["to start the demo, run `outcry serve --demo`".into()];
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
-    }
+/// Adds the next step for the usual mistakes of newcomers.
+fn with_tip(mut error: clap::Error, arguments: &[OsString]) -> clap::Error {
+    let is_demo =
+        error.get(ContextKind::InvalidSubcommand) == Some(&ContextValue::String("demo".to_owned()));
+    let is_about_arguments =
+        matches!(error.kind(), ErrorKind::MissingRequiredArgument | ErrorKind::UnknownArgument);
+    let tip = if is_demo {
+        "to start the demo, run `outcry serve --demo`".to_owned()
+    } else if is_about_arguments && let Some(command) = command_without_separator(arguments) {
+        format!(
+            "`--` is missing: put it before the bot's command, as in `outcry {command} -- python3 bot.py`"
+        )
+    } else {
+        return error;
+    };
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     error
+}
+
+/// Returns how a command that runs a bot begins, if these arguments are of one and lack its `--`.
+fn command_without_separator(arguments: &[OsString]) -> Option<&'static str> {
+    let words = Vec::from_iter(arguments.iter().skip(1).filter_map(|word| word.to_str()));
+    let needs_no_command =
+        |word: &&str| ["--", "--list", "--check"].contains(word) || word.starts_with("--image");
+    if words.iter().any(needs_no_command) {
+        return None;
+    }
+    match words[..] {
+        ["exec", ..] => Some("exec"),
+        ["certify", ..] => Some("certify"),
+        ["backtest", ..] => Some("backtest FILE"),
+        ["drill", "bot", ..] => Some("drill bot"),
+        _ => None,
+    }
 }
 
 #[derive(Debug, Subcommand)]
@@ -320,7 +349,7 @@ mod tests {
 
     #[test]
     fn demo_gets_a_tip() {
-        let error = with_tip(Cli::try_parse_from(["outcry", "demo"]).unwrap_err());
+        let error = with_tip(Cli::try_parse_from(["outcry", "demo"]).unwrap_err(), &[]);
         assert!(error.to_string().contains("`outcry serve --demo`"), "{error}");
     }
 

@@ -1,14 +1,22 @@
 // Snippets that point a client at this exchange: the lines of docs/start/clients.md with this address.
 import { copy, h, set, setAttr } from './base.js';
+import { S, admin } from './net.js';
 
 const http = location.origin;
 const ws = http.replace(/^http/, 'ws');
 
+const ANY_BOT = 'any bot';
+
+/** @param {string} [demoFolder] only the operator of a demo gets it */
+function execLines(demoFolder) {
+  const about = "# Binance's URLs lead here, and nothing else is reachable.\n# It needs Linux.";
+  if (!demoFolder) return `${about} Give your bot a key of this exchange.\noutcry exec --url ${http} -- python3 bot.py`;
+  const word = /^[\w./-]+$/.test(demoFolder) ? demoFolder : `'${demoFolder.replaceAll("'", "'\\''")}'`;
+  return `${about} --data is the demo's folder, which has the keys.\noutcry exec --data ${word} -- python3 bot.py`;
+}
+
 /** @type {Record<string, string>} */
 const LINES = {
-  'any bot': `# Binance's URLs lead here, and nothing else is reachable.
-# It needs Linux. --data is the demo's folder, which has the keys.
-outcry exec --data outcry-data -- python3 bot.py`,
   ccxt: `http, ws = "${http}", "${ws}"
 # Replace every URL, or some calls go to the real Binance.
 def local(url):
@@ -27,15 +35,25 @@ curl -N "${http}/stream/sse?streams=btcusdt@trade"`,
 /** A client selector, and the snippet for the selected client. */
 export function clients() {
   const lines = h('pre', { tabindex: 0, role: 'region', 'aria-label': 'Code for your client' });
+  /** @type {Record<string, string>} */
+  const snippets = { [ANY_BOT]: execLines(), ...LINES };
+  let chosen = ANY_BOT;
   const choose = (/** @type {string} */ name) => {
-    set(lines, LINES[name] ?? '');
+    chosen = name;
+    set(lines, snippets[name] ?? '');
     for (const it of buttons) setAttr(it, 'aria-pressed', it.textContent === name);
   };
-  const buttons = Object.keys(LINES).map((name) =>
+  const buttons = Object.keys(snippets).map((name) =>
     h('button', { type: 'button', onclick: () => choose(name) }, name),
   );
   const take = h('button', { type: 'button', class: 'small' }, 'Copy');
   take.addEventListener('click', () => void copy(take, lines.textContent ?? ''));
-  choose('any bot');
+  choose(ANY_BOT);
+  const addFolder = (/** @type {{ demoFolder?: string }} */ { demoFolder }) => {
+    snippets[ANY_BOT] = execLines(demoFolder);
+    choose(chosen);
+  };
+  // Without a response, the command with --url stays, and that works too.
+  if (S.isOperator) admin('state').then(addFolder, () => {});
   return [h('div', { class: 'choice' }, ...buttons, h('span', { class: 'grow' }), take), lines];
 }

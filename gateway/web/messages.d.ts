@@ -292,6 +292,7 @@ interface LoggedRequest {
   status?: number;
   code?: number;
   response: string;
+  isSilent?: boolean;
 }
 
 /** An entry of `GET /admin/v1/problems`. */

@@ -59,8 +59,8 @@ function drawRequests() {
 }
 
 /** @param {LoggedRequest} entry */
-function requestRow({ time, via, account = '', request, params, status, code, response }) {
-  const isError = code != null || via === 'fault';
+function requestRow({ time, via, account = '', request, params, status, code, response, isSilent = false }) {
+  const isError = code != null || via === 'fault' || isSilent;
   const outcome = [status ?? via, code].filter((part) => part != null).join(' ');
   const summary = h(
     'summary',

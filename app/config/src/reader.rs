@@ -2,7 +2,7 @@
 //! rejected, and the values read are recorded for `config show`.
 
 use super::source::{ConfigError, EffectiveValue, FileLocation, Source, did_you_mean};
-use gateway_core::exchange_info::shape::{Kind, Word};
+use gateway_core::exchange_info::shape::{FILTERS, FilterShape, Kind, Word, snake_case};
 use protocol::Text;
 use protocol::text::is_name;
 use std::cell::{Cell, RefCell};
@@ -181,15 +181,26 @@ impl<'r, 'd> Section<'r, 'd> {
         let unknown = table
             .filter(|key| !self.known.iter().any(|known| known == key.get_ref()))
             .min_by_key(|key| key.span().start);
-        match unknown {
-            None => Ok(()),
-            Some(key) => {
-                let near = did_you_mean(key.get_ref(), self.known.iter().map(String::as_str));
-                let what = format!("unknown key `{}` in {}{near}", key.get_ref(), self.shown());
-                let source = self.document.source(key.span().start);
-                Err(ConfigError::new(source, what, self.known.join(", ")))
-            }
+        let Some(key) = unknown else { return Ok(()) };
+        let source = self.document.source(key.span().start);
+        let what = format!("unknown key `{}` in {}", key.get_ref(), self.shown());
+        if let Some(filter) = self.filter_with_field(key.get_ref()) {
+            let fields =
+                filter.fields.iter().map(|field| format!("{} = …", snake_case(field.json)));
+            let table = format!("{} = {{ {} }}", filter.key(), Vec::from_iter(fields).join(", "));
+            let what = format!("{what}: it belongs in `{}`", filter.key());
+            return Err(ConfigError::new(source, what, table));
         }
+        let near = did_you_mean(key.get_ref(), self.known.iter().map(String::as_str));
+        Err(ConfigError::new(source, what + &near, self.known.join(", ")))
+    }
+
+    /// Returns the first of this table's filters that has such a field.
+    fn filter_with_field(&self, key: &str) -> Option<&'static FilterShape> {
+        let has_field = |filter: &FilterShape| {
+            filter.fields.iter().any(|field| field.json == key || snake_case(field.json) == key)
+        };
+        FILTERS.iter().find(|filter| self.known.contains(&filter.key()) && has_field(filter))
     }
 
     pub(crate) fn is_absent(&self) -> bool {

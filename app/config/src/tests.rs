@@ -146,6 +146,16 @@ fn check_venue(line: &str, replaced: &str, message: &str) {
 }
 
 #[test]
+fn the_field_of_a_filter_outside_its_table_gets_that_table() {
+    let text = VENUE.replacen("price_filter =", "tick_size = \"0.01\"\nprice_filter =", 1);
+    check(
+        &text,
+        "t.toml:9:1: unknown key `tick_size` in [instrument.BTCUSDT]: it belongs in `price_filter`; \
+         allowed: price_filter = { min_price = …, max_price = …, tick_size = … }",
+    );
+}
+
+#[test]
 fn an_error_in_a_file_is_reported_with_its_location() {
     check(
         "[log]\ndurability = \"async\"\n  durabilty = 1",

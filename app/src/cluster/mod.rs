@@ -68,7 +68,9 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     };
     let (mut nodes, page_token) =
         prepare(&args.data, client_ports(args)?, (&market, &mirrored), has_tls)?;
-    nodes.all.iter_mut().for_each(|node| node.arguments = mirrors::arguments(&args.mirrors));
+    let mut arguments = mirrors::arguments(&args.mirrors);
+    arguments.extend(args.feed.iter().map(|book| format!("--feed={book}")));
+    nodes.all.iter_mut().for_each(|node| node.arguments.clone_from(&arguments));
     let contacts = nodes.contacts();
     let started = nodes.start(running).and_then(|()| contacts.wait_for_all(running));
     let leader = match started {

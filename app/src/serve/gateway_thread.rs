@@ -378,12 +378,26 @@ impl GatewayThread {
     }
 }
 
+fn demo_folder(start: &Startup<'_>) -> Option<String> {
+    let data = std::path::absolute(start.data()).ok()?;
+    let folder = if start.args.demo {
+        &data
+    } else if start.config.local.gateway.kills_nodes {
+        // It is a node of `cluster --demo`, whose folder holds those of all nodes.
+        data.parent()?
+    } else {
+        return None;
+    };
+    Some(folder.to_str()?.to_owned())
+}
+
 pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
     let local = &start.config.local;
     let (admin_token, page_token) = (start.admin_token.clone(), start.page_token.clone());
     let mut options = Options { admin_token, web_ui_token: page_token, ..local.gateway.clone() };
     // A backtest lists them at its end.
     options.warns_of_problems = start.embedding.is_none();
+    options.demo_folder = demo_folder(start);
     let instruments = &start.config.venue.instruments;
     let is_configured = instruments.iter().any(|wanted| wanted.prices.generated().is_some());
     options.plays_generated_markets =

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, anyhow, ensure};
 use clap::Subcommand;
 use serde_json::{Map, Value};
 
@@ -41,8 +41,8 @@ pub fn fault(command: &Fault, out: &mut dyn Write) -> Result<()> {
         Fault::Add { name, fields, settings } => {
             let client = AdminClient::of(settings)?;
             let rules = if fields.is_empty() {
-                scenario_rules(name)
-                    .context("a rule of your own needs fields, such as on=order.place")?
+                let hint = "To add a rule of your own, give its fields, such as on=order.place";
+                scenario_rules(name).map_err(|error| anyhow!("{error:#}\n{hint}."))?
             } else {
                 vec![(name.clone(), Value::Object(Map::from_iter(fields.iter().cloned())))]
             };

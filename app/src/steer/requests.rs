@@ -29,7 +29,7 @@ pub struct Requests {
     /// Print the kept requests and exit
     #[arg(long)]
     once: bool,
-    /// Show only rejections and injected faults
+    /// Show only rejections, injected faults, and streams that can never send
     #[arg(long)]
     errors: bool,
     /// Show all parameters, and responses of up to 2,000 characters
@@ -86,7 +86,10 @@ fn entries(page: &Value) -> impl Iterator<Item = &Value> {
 
 impl Requests {
     fn shows(&self, entry: &Value) -> bool {
-        !self.errors || !entry["code"].is_null() || entry["via"] == "fault"
+        !self.errors
+            || !entry["code"].is_null()
+            || entry["via"] == "fault"
+            || entry["isSilent"] == true
     }
 
     fn print(&self, entry: &Value, out: &mut dyn Write) -> Result<()> {

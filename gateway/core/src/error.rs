@@ -24,6 +24,9 @@ pub struct ApiError {
     pub retry_after: Option<u64>,
     /// The parameter that it is about. FIX reports the tag of that parameter.
     pub parameter: Option<Box<str>>,
+    /// The next step for the client's owner, where the code does not tell it. Only the request log shows it,
+    /// because responses keep Binance's texts.
+    pub advice: Option<Box<str>>,
 }
 
 impl ApiError {
@@ -42,6 +45,7 @@ impl ApiError {
             data: None,
             retry_after: None,
             parameter: None,
+            advice: None,
         }
     }
 
@@ -52,6 +56,11 @@ impl ApiError {
 
     pub fn with_parameter(mut self, name: &str) -> ApiError {
         self.parameter = Some(name.into());
+        self
+    }
+
+    pub fn with_advice(mut self, advice: &str) -> ApiError {
+        self.advice = Some(advice.into());
         self
     }
 

@@ -116,6 +116,8 @@ pub struct Options {
     pub addresses: Vec<String>,
     /// The web UI may kill nodes. The process that started them restarts them.
     pub kills_nodes: bool,
+    /// The folder with a demo's `demo.env`, for the commands that the web UI shows.
+    pub demo_folder: Option<String>,
     /// It keeps the recent requests of bots, and their problems.
     pub logs_requests: bool,
     /// It logs the first time of each such problem.
@@ -189,6 +191,7 @@ impl Default for Options {
             kills_nodes: false,
             logs_requests: false,
             warns_of_problems: true,
+            demo_folder: None,
             plays_generated_markets: false,
             admin_remote: false,
             origins: Vec::new(),

@@ -142,7 +142,10 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             ApiError::new(rejected, "Order would immediately match and take.")
         }
         R::InsufficientBalance => {
+            let advice = "give the account more with --funds or `outcry deposit`. A bot that sells all that it \
+                          has bought needs --fee-in-bnb";
             ApiError::new(rejected, "Account has insufficient balance for requested action.")
+                .with_advice(advice)
         }
         // An amend of an unknown order is reported as a rejected amend. Ids that belong to two different
         // orders have their own code only in queries (changelog 2025-04-08).

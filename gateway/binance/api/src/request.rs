@@ -286,13 +286,34 @@ pub fn check_names(
         is_there && !mandatory.contains(*name) && !optional.contains(*name)
     };
     let expected = mandatory.len() + optional.len() + signed.iter().filter(is_extra).count();
-    if sent - ignored > expected {
-        return Err(ApiError::too_many(expected, sent));
+    let error = if sent - ignored > expected {
+        ApiError::too_many(expected, sent)
+    } else {
+        let text = format!(
+            "Not all sent parameters were read; read '{read}' parameter(s) but was sent '{sent}'."
+        );
+        ApiError::new(-1104, text)
+    };
+    Err(naming_unknown_parameter(error, endpoint, params))
+}
+
+/// Binance's texts only count the parameters. The advice names the unknown one, and on our own routes the response
+/// does too.
+#[cold]
+fn naming_unknown_parameter(error: ApiError, endpoint: &Endpoint, params: &Params<'_>) -> ApiError {
+    let known = [endpoint.mandatory, endpoint.optional].concat();
+    let is_known =
+        |name: &&str| [&known[..], SIGNED, COMMON].iter().any(|list| list.contains(name));
+    let Some(unknown) = params.pairs().map(|(name, _)| name).find(|name| !is_known(name)) else {
+        return error;
+    };
+    let taken = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
+    let cause = format!("has no parameter '{unknown}'; it takes {taken}");
+    let mut error = error.with_advice(&format!("the request {cause}"));
+    if endpoint.method.spot_route().is_some_and(|route| route.path.starts_with("/feed/")) {
+        error.message = format!("{} This route {cause}.", error.message).into();
     }
-    let text = format!(
-        "Not all sent parameters were read; read '{read}' parameter(s) but was sent '{sent}'."
-    );
-    Err(ApiError::new(-1104, text))
+    error
 }
 
 fn key_format() -> ApiError {

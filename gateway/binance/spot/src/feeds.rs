@@ -93,7 +93,29 @@ impl<'a> SourceFilter<'a> {
             "" => "Invalid symbol; GET /feed/v1/status lists the sources.".to_owned(),
             there => format!("Invalid venue or market; the symbol is at {there}."),
         };
-        ApiError::new(-1121, text)
+        let error = ApiError::new(-1121, text);
+        match self.feed_advice() {
+            Some(advice) => error.with_advice(&advice),
+            None => error,
+        }
+    }
+
+    /// How to get the books that the filter asks for. `None` if it asks for our own.
+    fn feed_advice(&self) -> Option<String> {
+        let symbol = self.symbol.unwrap_or("BTCUSDT").to_uppercase();
+        let venue = match (self.venue, self.market) {
+            (Some(venue), _) if venue.starts_with(OWN_VENUE) => return None,
+            (None | Some("binance"), Some("usdm")) => "binance-usdm",
+            (None | Some("bitget"), Some("mix")) => "bitget-usdt-futures",
+            (None, _) => return Some(format!("no feed has {symbol}: start with --feed {symbol}")),
+            (Some(venue), _) => venue,
+        };
+        if !["binance", "bitget", "generated-"].iter().any(|known| venue.starts_with(known)) {
+            return Some(format!(
+                "there is no venue {venue}: `outcry docs reference/feed` lists them"
+            ));
+        }
+        Some(format!("no feed has {symbol} at {venue}: start with --feed {venue}:{symbol}"))
     }
 }
 
@@ -120,7 +142,9 @@ fn mirror(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     if let Some(symbol) = call.params.get("symbol") {
         mirrors.retain(|it| it.symbol.as_str().eq_ignore_ascii_case(symbol));
         if mirrors.is_empty() {
-            return Err(ApiError::symbol());
+            let symbol = symbol.to_uppercase();
+            let advice = format!("{symbol} is not mirrored: start with --mirror binance:{symbol}");
+            return Err(ApiError::symbol().with_advice(&advice));
         }
     }
     Ok(Json::list(call.unit, |json| {

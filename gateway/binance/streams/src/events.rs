@@ -26,6 +26,8 @@ use futures_util::stream;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
+use gateway_core::request_log::Silence;
+use gateway_core::state::Views;
 use gateway_core::state::venues::Venues;
 use gateway_core::wire::fairness::{Fairness, TIME_SLICE};
 use gateway_core::wire::outbox::SHARED_BYTES;
@@ -35,12 +37,15 @@ use protocol::Sequence;
 use tokio::time::sleep;
 
 use super::connected::ConnectionGuard;
+use super::dialect::Dialect;
 use super::event_queue::{CHUNK_BYTES, End, EventQueue};
 use super::missed::{Backlog, SubscriptionStart};
 use super::name::{Name, Stream, VenueTopic};
 use super::other_nodes::{SeenBooks, remove_seen};
 use super::position::{ClusterPosition, EventWriter};
+use super::request_log::log_http_request;
 use super::server::StreamServer;
+use super::silence::{silence_over_http, similar_name};
 use super::subscribers::combined;
 
 /// After this long without a message a comment is sent, so that proxies keep the connection open.
@@ -60,8 +65,18 @@ pub async fn handle(
     unit: TimeUnit,
     fairness: Arc<Fairness>,
 ) -> Response {
-    match open(&server, &streams, last_event_id.as_deref(), unit, fairness).await {
-        Ok(reader) => {
+    let opened = open(&server, &streams, last_event_id.as_deref(), unit, fairness).await;
+    let dialect = server.market.lock().publisher.dialect;
+    let mut comments = String::new();
+    if let Ok(core) = server.gateway.current_views() {
+        log_http_request(&core, dialect, &streams, opened.as_ref().err());
+        if opened.is_ok() {
+            comments = comments_on_silent_streams(&streams, dialect, &core.views);
+        }
+    }
+    match opened {
+        Ok(mut reader) => {
+            reader.begin.insert_str(0, &comments);
             let chunks = stream::unfold(reader, |mut reader| async move {
                 reader.next().await.map(|chunk| (chunk, reader))
             });
@@ -79,6 +94,21 @@ pub async fn handle(
             (status, content, error.body()).into_response()
         }
     }
+}
+
+/// A stream of a symbol without a book stays open, because a book may come later. A comment tells a user of curl why
+/// it is silent, and programs ignore it.
+fn comments_on_silent_streams(streams: &[String], dialect: &Dialect, views: &Views) -> String {
+    let mut comments = String::new();
+    for text in streams {
+        if let Some(Silence::NoSuchBook(symbol)) = silence_over_http(text, dialect, views) {
+            let symbol = symbol.to_uppercase();
+            comments += &format!(
+                ": {text} is silent, because no venue has a book of {symbol}: start with --feed {symbol}\n\n"
+            );
+        }
+    }
+    comments
 }
 
 async fn open(
@@ -195,16 +225,25 @@ pub(super) fn parse_names(
     for text in streams {
         let illegal = || ApiError::illegal("streams", STREAMS_RANGE);
         let name = Name::parse(text).map_err(|_| illegal())?;
-        let unknown = || {
-            let advice =
-                "Spot streams are at /stream/sse, and futures streams at /market/stream/sse.";
-            ApiError::new(-1100, format!("This path has no stream '{text}'. {advice}"))
-        };
+        let unknown = || unknown_stream(&name, stream_of);
         names.push(Name { stream: Some(stream_of(&name).ok_or_else(unknown)?), ..name });
     }
     names.sort_by(|a, b| a.text.cmp(&b.text));
     names.dedup();
     Ok(names)
+}
+
+fn unknown_stream(name: &Name, stream_of: fn(&Name) -> Option<Stream>) -> ApiError {
+    let advice = match (similar_name(name, stream_of), &name.stream) {
+        // The name is one of spot, so this is a path of futures.
+        (_, Some(_)) => "Spot streams are at /stream/sse.".to_owned(),
+        (Some(similar), None) => format!("Did you mean '{similar}'?"),
+        (None, None) => {
+            "/asyncapi.yaml lists the streams. Those of futures are at /market/stream/sse."
+                .to_owned()
+        }
+    };
+    ApiError::new(-1100, format!("This path has no stream '{}'. {advice}", name.text))
 }
 
 /// Writes the body, chunk by chunk.

@@ -30,6 +30,7 @@ mod route;
 mod sbe_payload;
 mod sbe_stream;
 mod server;
+mod silence;
 pub mod socket;
 mod source;
 mod subscribers;

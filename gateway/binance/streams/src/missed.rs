@@ -70,9 +70,9 @@ impl Streams {
         if self.stopped.is_some() {
             return Err(ApiError::shutting_down());
         }
-        let is_unknown = |symbol| self.publisher.dialect.find(symbol, market).is_none();
-        if names.iter().filter_map(symbol_of).any(is_unknown) {
-            return Err(ApiError::symbol());
+        let is_unknown = |symbol: &&str| self.publisher.dialect.find(symbol, market).is_none();
+        if let Some(symbol) = names.iter().filter_map(symbol_of).find(is_unknown) {
+            return Err(unknown_symbol(symbol));
         }
         let id = self.add(Sink::Events(Arc::clone(&queue)), unit, true);
         names.iter().for_each(|name| self.join(id, name, market));
@@ -175,6 +175,16 @@ impl Streams {
         }
         Some(true)
     }
+}
+
+fn unknown_symbol(symbol: &str) -> ApiError {
+    let lower = symbol.to_lowercase();
+    let cause = if lower == symbol {
+        format!("exchangeInfo does not list {}", symbol.to_uppercase())
+    } else {
+        format!("A stream's symbol must be in lower case: {lower}")
+    };
+    ApiError::new(-1121, format!("Invalid symbol. {cause}."))
 }
 
 /// Returns the symbol in a stream's name.

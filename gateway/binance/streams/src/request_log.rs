@@ -1,12 +1,14 @@
 //! Adds subscriptions to the gateway's request log, with the reason if they can never get a message.
 
+use gateway_core::error::ApiError;
 use gateway_core::request_log::Silence;
 use gateway_core::state::ViewCore;
 
 use super::connected::ConnectionGuard;
+use super::dialect::Dialect;
 use super::name::Name;
 use super::registry::Streams;
-use super::source::Source;
+use super::silence::{silence_of, silence_over_http};
 
 /// A shorter name without `@` is the number that some clients give each connection.
 const LISTEN_KEY_LENGTH_MIN: usize = 20;
@@ -27,15 +29,8 @@ pub(super) fn log_subscriptions(
         let Some((_, source)) = connection.names.get(&name.text) else { continue };
         let is_market_data = name.text.contains('@') || name.text.starts_with('!');
         if is_market_data {
-            let silence = match source {
-                Source::Awaited(symbol) => Some(Silence::NoSuchSymbol(symbol)),
-                Source::Silent if dialect.is_futures && (dialect.stream_of)(name).is_some() => {
-                    Some(Silence::OtherPath(path_of(name)))
-                }
-                Source::Silent => Some(Silence::NoSuchStream),
-                Source::Of(..) | Source::Market(_) | Source::Venues(..) => None,
-            };
-            log.add_stream(&name.text, dialect.is_futures, silence);
+            let silence = silence_of(name, source, dialect, &core.views);
+            log.add_stream(&name.text, dialect.is_futures, silence.as_ref());
         } else if name.text.len() >= LISTEN_KEY_LENGTH_MIN {
             let owner = connected.server.users.lock().owner_of_listen_key(&name.text);
             let owner = owner.and_then(|key| core.views.accounts.keys.get(&key));
@@ -47,13 +42,29 @@ pub(super) fn log_subscriptions(
                     None
                 }
             };
-            log.add_stream(LISTEN_KEY, dialect.is_futures, silence);
+            log.add_stream(LISTEN_KEY, dialect.is_futures, silence.as_ref());
         }
     }
 }
 
-/// The path of futures that has this stream.
-fn path_of(name: &Name) -> &'static str {
-    let is_public = ["@depth", "bookTicker", "@trade"].iter().any(|word| name.text.contains(word));
-    if is_public { "/public" } else { "/market" }
+/// Adds a request for Server-Sent Events. A rejected one is a single entry, under the name that caused it.
+pub(super) fn log_http_request(
+    core: &ViewCore,
+    dialect: &Dialect,
+    streams: &[String],
+    rejection: Option<&ApiError>,
+) {
+    let Some(log) = &core.shared.request_log else { return };
+    let is_futures = dialect.is_futures;
+    let mut silences =
+        streams.iter().map(|text| (text, silence_over_http(text, dialect, &core.views)));
+    let Some(error) = rejection else {
+        silences.for_each(|(text, silence)| log.add_stream(text, is_futures, silence.as_ref()));
+        return;
+    };
+    // A stream without a book is accepted, so it is not the cause.
+    match silences.find(|(_, silence)| !matches!(silence, None | Some(Silence::NoSuchBook(_)))) {
+        Some((text, cause)) => log.add_rejected_stream(text, is_futures, cause.as_ref(), error),
+        None => log.add_rejected_stream(&streams.join("/"), is_futures, None, error),
+    }
 }

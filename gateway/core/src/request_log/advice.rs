@@ -59,10 +59,13 @@ pub(super) struct Rejected<'a> {
 }
 
 /// Why a stream gets no messages.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Silence<'a> {
-    NoSuchStream,
-    NoSuchSymbol(&'a str),
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Silence {
+    /// With the name of an existing stream that resembles it.
+    NoSuchStream(Option<String>),
+    NoSuchSymbol(String),
+    /// Neither this exchange nor a feed has a book of this symbol.
+    NoSuchBook(String),
     /// It is sent only below this path.
     OtherPath(&'static str),
     NoSuchListenKey,
@@ -70,7 +73,7 @@ pub enum Silence<'a> {
 
 pub(super) fn of_stream(
     name: &str,
-    silence: Silence<'_>,
+    silence: &Silence,
     is_futures: bool,
     is_recorded: bool,
 ) -> Problem {
@@ -88,7 +91,13 @@ pub(super) fn of_stream(
             format!("since 2026-04-23 Binance sends it only below {path}: connect to {path}/ws, or update the client library")
         }
         Silence::NoSuchSymbol(symbol) => missing_symbol(&symbol.to_uppercase(), is_futures, is_recorded),
-        Silence::NoSuchStream => "there is no stream of this name: check its spelling, and whether it belongs to spot or futures".to_owned(),
+        Silence::NoSuchBook(symbol) => {
+            let symbol = symbol.to_uppercase();
+            let own = missing_symbol(&symbol, is_futures, is_recorded);
+            format!("no venue has a book of {symbol}: {own}, or follow other venues with --feed {symbol}")
+        }
+        Silence::NoSuchStream(Some(similar)) => format!("there is no stream of this name: did you mean {similar}?"),
+        Silence::NoSuchStream(None) => "there is no stream of this name: check its spelling, and whether it belongs to spot or futures".to_owned(),
     };
     Problem::new("stream", format!("the stream {name} can never send"), advice)
 }
@@ -104,6 +113,9 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
     let name = request.name;
     let problem = match error.code {
         code if HARMLESS_CODES.contains(&code) => return None,
+        _ if let Some(advice) = &error.advice => {
+            Problem::new("rejection", rejection_text(name, error), &**advice)
+        }
         _ if error.status == 410
             || request.method == Some(Method::StartListenKey) && error.code == -1020 =>
         {
@@ -132,8 +144,7 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
         }
         _ => {
             let is_order = request.method.is_some_and(|method| method.kind().creates_orders());
-            let text =
-                format!("{name} was rejected with {}, \"{}\"", error.code, stable_message(error));
+            let text = rejection_text(name, error);
             let problem = Problem::new("rejection", text, rejection_advice(error, request.params));
             if error.code == -2011 {
                 return Some((Problem { kind: LATE_CANCEL, ..problem }, LATE_CANCELS));
@@ -142,6 +153,10 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
         }
     };
     Some((problem, 1))
+}
+
+fn rejection_text(name: &str, error: &ApiError) -> String {
+    format!("{name} was rejected with {}, \"{}\"", error.code, stable_message(error))
 }
 
 /// The message of a ban has its end, which would make each of them a problem of its own.
@@ -177,9 +192,6 @@ fn missing_symbol(symbol: &str, is_futures: bool, is_recorded: bool) -> String {
 
 fn rejection_advice(error: &ApiError, params: &str) -> String {
     let advice = match error.code {
-        -2010 if error.message.contains("insufficient balance") => {
-            "give the account more with --funds or `outcry deposit`. A bot that sells all that it has bought needs --fee-in-bnb"
-        }
         -2018 | -2019 => {
             "give the futures wallet more, as with --funds USDT.F=100000, or raise the leverage"
         }

@@ -97,6 +97,8 @@ struct Entry {
     status: u16,
     code: Option<i32>,
     response: String,
+    /// It is a subscription to a stream that can never send.
+    is_silent: bool,
 }
 
 #[derive(Debug)]
@@ -163,29 +165,40 @@ impl RequestLog {
     }
 
     /// Adds a subscription to a stream.
-    pub fn add_stream(&self, name: &str, is_futures: bool, silence: Option<Silence<'_>>) {
+    pub fn add_stream(&self, name: &str, is_futures: bool, silence: Option<&Silence>) {
         let mut entry = Entry::new(Via::Stream, name);
         let mut state = self.state.lock();
         state.unused_lists = 0;
-        entry.response = match silence {
-            None => "subscribed".to_owned(),
-            Some(silence) => {
-                let symbol;
-                let silence = match silence {
-                    Silence::NoSuchSymbol(name) => {
-                        symbol = shown(name, NAME_LENGTH_MAX);
-                        Silence::NoSuchSymbol(&symbol)
-                    }
-                    other => other,
-                };
-                let problem =
-                    advice::of_stream(&entry.request, silence, is_futures, self.is_recorded);
-                let response = format!("subscribed, but it can never send: {}", problem.advice);
-                state.problems.count(problem, 1);
-                response
-            }
-        };
+        entry.response = "subscribed".to_owned();
+        if let Some(silence) = silence {
+            let problem = self.stream_problem(&entry.request, is_futures, silence);
+            entry.response = format!("subscribed, but it can never send: {}", problem.advice);
+            entry.is_silent = true;
+            state.problems.count(problem, 1);
+        }
         state.add(entry);
+    }
+
+    /// Adds a subscription over HTTP that was rejected. `cause` is set if the stream's name is the reason.
+    pub fn add_rejected_stream(
+        &self,
+        name: &str,
+        is_futures: bool,
+        cause: Option<&Silence>,
+        error: &ApiError,
+    ) {
+        let mut entry = Entry::new(Via::Stream, name);
+        entry.set_error(error);
+        let mut state = self.state.lock();
+        state.unused_lists = 0;
+        if let Some(cause) = cause {
+            state.problems.count(self.stream_problem(&entry.request, is_futures, cause), 1);
+        }
+        state.add(entry);
+    }
+
+    fn stream_problem(&self, name: &str, is_futures: bool, silence: &Silence) -> Problem {
+        shown_problem(advice::of_stream(name, silence, is_futures, self.is_recorded))
     }
 
     /// Notes that a bot listens to this account's user data.
@@ -257,9 +270,7 @@ impl LoggedRequest {
                 }
             }
             Err(error) => {
-                self.entry.status = error.status;
-                self.entry.code = Some(error.code);
-                self.entry.response = shown(&error.message, RESPONSE_LENGTH_MAX);
+                self.entry.set_error(error);
                 let rejected = Rejected {
                     name: &self.entry.request,
                     method: self.method,
@@ -270,10 +281,7 @@ impl LoggedRequest {
                     is_recorded: self.log.is_recorded,
                 };
                 if let Some((problem, listed_from)) = advice::of_rejection(&rejected, error) {
-                    let text = SECRETS.hide(&problem.text).into_owned();
-                    let advice = SECRETS.hide(&problem.advice).into_owned();
-                    let problem = Problem { text, advice, ..problem };
-                    state.problems.count(problem, listed_from);
+                    state.problems.count(shown_problem(problem), listed_from);
                 }
             }
         }
@@ -302,7 +310,14 @@ impl Entry {
             status: 0,
             code: None,
             response: String::new(),
+            is_silent: false,
         }
+    }
+
+    fn set_error(&mut self, error: &ApiError) {
+        self.status = error.status;
+        self.code = Some(error.code);
+        self.response = shown(&error.message, RESPONSE_LENGTH_MAX);
     }
 
     fn write(&self, number: u64, time: u64, json: &mut Json) {
@@ -321,6 +336,9 @@ impl Entry {
             json.number_field("code", i64::from(code));
         }
         json.text_field("response", &self.response);
+        if self.is_silent {
+            json.flag_field("isSilent", true);
+        }
     }
 }
 
@@ -331,6 +349,13 @@ fn joined(params: &[(&str, &str)]) -> String {
         format!("{name}={}", if is_secret { HIDDEN } else { value })
     });
     Vec::from_iter(pairs).join(" ")
+}
+
+/// A problem repeats what the client has sent, which may be long or secret.
+fn shown_problem(problem: Problem) -> Problem {
+    let text = shown(&problem.text, RESPONSE_LENGTH_MAX);
+    let advice = shown(&problem.advice, RESPONSE_LENGTH_MAX);
+    Problem { text, advice, ..problem }
 }
 
 /// A client's text without secrets, cut to this many characters.

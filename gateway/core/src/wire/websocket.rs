@@ -19,6 +19,9 @@ use crate::wire::http::error_response;
 
 /// The only version of the protocol.
 const VERSION: &str = "13";
+const NO_UPGRADE: &str = "This path requires a WebSocket upgrade.";
+const NO_UPGRADE_OF_STREAM: &str = "This path requires a WebSocket upgrade. Over plain HTTP, request \
+    /stream/sse?streams=btcusdt@trade for spot, or /market/stream/sse for futures.";
 
 /// A valid WebSocket upgrade request.
 pub struct UpgradeRequest {
@@ -44,7 +47,8 @@ impl<S: Send + Sync> FromRequestParts<S> for UpgradeRequest {
         let is_version_13 =
             headers.get(header::SEC_WEBSOCKET_VERSION).is_some_and(|it| it == VERSION);
         let Some((key, upgrade)) = key.zip(parts.extensions.remove::<OnUpgrade>()) else {
-            return Err(reject("This path requires a WebSocket upgrade."));
+            let is_of_api = parts.uri.path().starts_with("/ws-");
+            return Err(reject(if is_of_api { NO_UPGRADE } else { NO_UPGRADE_OF_STREAM }));
         };
         if !is_version_13 {
             let mut response = reject("This path requires WebSocket version 13.");

@@ -52,6 +52,9 @@ impl Admin<'_> {
             });
             json.number_field("connections", self.gateway.connections() as u64);
             json.number_field("pending", pending as u64);
+            if let Some(folder) = &self.gateway.options.demo_folder {
+                json.text_field("demoFolder", folder);
+            }
         }))
     }
 

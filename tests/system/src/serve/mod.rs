@@ -4,6 +4,7 @@
 //! parallel. The processes of a test end with it ([`child`]).
 
 mod admin;
+mod advice;
 mod api;
 mod backtest;
 mod behind;

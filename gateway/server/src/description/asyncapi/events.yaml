@@ -343,7 +343,7 @@ components:
         "1m": { type: object }
         start: { type: object }
     StateEvent:
-      description: "`executed`: commands in each 100 ms of the last 30 s. Nodes are listed only in a cluster"
+      description: "`executed`: commands in each 100 ms of the last 30 s. Nodes are listed only in a cluster, and `clock` in a recorded market"
       type: object
       required: [e, E, sequence, executed, statuses]
       properties:
@@ -351,15 +351,15 @@ components:
         E: { $ref: "#/components/schemas/Time" }
         sequence: { type: integer }
         executed: { type: array, items: { type: integer } }
-        statuses: { type: array, items: { type: object } }
+        statuses: { type: array, items: { type: object }, description: "`symbol` and `status` of up to 1,000 symbols that do not trade" }
         clock: { $ref: "#/components/schemas/Clock" }
         faults: { type: object, required: [active], properties: { active: { type: integer } } }
         node: { type: integer }
         term: { type: integer }
-        kills: { type: boolean }
+        kills: { type: boolean, description: "Whether `POST cluster/kill` is enabled" }
         site: { type: object, description: "As `GET /admin/v1/standby`. Only with a standby, or after a fence" }
-        nodes: { type: array, items: { type: object } }
-        changes: { type: array, items: { type: object } }
+        nodes: { type: array, items: { type: object }, description: "`node`, `role`, `address`, and `behind`: the frames that it lacks" }
+        changes: { type: array, items: { type: object }, description: "The newest 64 changes of a role: `time`, `node`, `role`, `term`, and `pauseUs` without a leader before it" }
     ExecutionReport:
       description: "An order update: `x` is the execution type, `X` the order status. The names are Binance's"
       type: object

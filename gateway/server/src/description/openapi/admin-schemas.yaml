@@ -1,27 +1,30 @@
     State:
+      description: "`sequence` and `stamp` are the number and the time of the newest command that this gateway has seen."
       type: object
       required: [isRunning, durability, serverTime, clockApartMs, sequence, stamp, rulesVersion, stateHash,
         cursors, connections, pending]
       properties:
         isRunning: { type: boolean }
         durability: { type: string }
+        demoFolder: { type: string, description: The folder with a demo's demo.env. }
         serverTime: { $ref: "#/components/schemas/Time" }
-        clockApartMs: { type: integer }
+        clockApartMs: { type: integer, description: How far log time is ahead of the clock }
         sequence: { type: integer }
         stamp: { $ref: "#/components/schemas/Time" }
-        rulesVersion: { type: integer }
+        rulesVersion: { type: integer, description: "In a cluster it rises once every node is upgraded" }
         stateHash: { $ref: "#/components/schemas/StateHash" }
         cursors: { $ref: "#/components/schemas/Cursors" }
-        connections: { type: integer }
-        pending: { type: integer }
+        connections: { type: integer, description: "Open WebSockets" }
+        pending: { type: integer, description: "Requests that await a response" }
     StateHash:
+      description: The newest hash in the event log. A replay up to that sequence gives the same one.
       type: object
       required: [sequence, hash]
       properties:
         sequence: { type: integer }
         hash: { type: string }
     Cursors:
-      description: The progress of each stage.
+      description: Each stage's position in bytes and commands. `published` is of the event log, the others of the command log.
       type: object
       required: [appended, committed, applied, published]
       properties:
@@ -77,6 +80,7 @@
         msg: { type: string }
         check: { type: [string, "null"] }
     Cluster:
+      description: The cluster as this node sees it. A node is a learner while it joins.
       type: object
       required: [node, pid, role, leader, term, hasQuorum, lastPauseMs, elections, committed, applied,
         members]
@@ -87,18 +91,18 @@
         leader: { type: [integer, "null"] }
         term: { type: integer }
         hasQuorum: { type: boolean }
-        lastPauseMs: { type: number }
-        elections: { type: integer }
+        lastPauseMs: { type: number, description: "How long this node last had no leader" }
+        elections: { type: integer, description: "Leaders that this node has seen since its start" }
         committed: { $ref: "#/components/schemas/Committed" }
         applied: { type: integer }
         electionTimeoutMs: { type: integer }
         encryption: { enum: ["off", preferred, required] }
         nextStep: { type: string, description: "Only without a leader, in a split cluster, and on a duplicate" }
-        problems: { type: array, items: { type: string } }
+        problems: { type: array, items: { type: string }, description: As in /readyz }
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
-        sockets: { type: integer }
-        socketsEver: { type: integer }
-        doomed: { type: integer }
+        sockets: { type: integer, description: "Open on this node" }
+        socketsEver: { type: integer, description: "Opened since its start" }
+        doomed: { type: integer, description: "The node of a demo that is about to be killed" }
     Recovered:
       type: object
       required: [node]
@@ -150,17 +154,18 @@
         isVoter: { type: boolean }
         link: { enum: [up, down] }
         isEncrypted: { type: boolean, description: Only for a link to another node that is up }
-        matched: { type: [integer, "null"] }
-        refusal: { type: string }
+        matched: { type: [integer, "null"], description: "The last frame that the member has. Only the leader knows it" }
+        refusal: { type: string, description: "Why the connection to the member was rejected" }
         lastFrame: { $ref: "#/components/schemas/LastFrame" }
         disk: { enum: [full, stalled, missing] }
-        missingSources: { type: integer }
-        haltedAt: { type: integer }
-        clockApartMs: { type: number }
+        missingSources: { type: integer, description: "The number of mirrored sources of which it has no book, up to 6" }
+        haltedAt: { type: integer, description: "The command before which its engine is halted" }
+        clockApartMs: { type: number, description: "How far its clock is ahead" }
         version: { type: string }
-        venueHash: { type: string }
+        venueHash: { type: string, description: "Of its configured instruments, accounts, fees and limits" }
         stateHash: { $ref: "#/components/schemas/EqualState" }
     LastFrame:
+      description: The end of the member's log.
       type: object
       required: [term, index]
       properties:
@@ -181,12 +186,14 @@
       properties:
         skipped: { type: integer }
     EqualState:
+      description: Whether both nodes had the same state at the newest command that both have hashed.
       type: object
       required: [sequence, isEqual]
       properties:
         sequence: { type: integer }
         isEqual: { type: boolean }
     Trace:
+      description: An order that was sent through this node since its start. A follower counts `sequenced` in `committed`.
       type: object
       required: [orderId, account, sequence, received, whole, commandsAhead, stages]
       properties:
@@ -195,10 +202,10 @@
         sequence: { type: integer }
         received: { $ref: "#/components/schemas/Time" }
         whole: { type: integer }
-        commandsAhead: { type: integer }
+        commandsAhead: { type: integer, description: "Earlier commands in the same batch" }
         stages: { type: array, items: { $ref: "#/components/schemas/Stage" } }
     Stage:
-      description: "Nanoseconds: `at` since the request arrived, `took` since the previous stage."
+      description: "Nanoseconds: `at` since the request arrived, `took` since the previous stage. The resolution is 16."
       type: object
       required: [stage, at, took, waitedFor]
       properties:
@@ -301,6 +308,7 @@
               status: { type: integer }
               code: { type: integer }
               response: { type: string }
+              isSilent: { type: boolean, description: The subscribed stream can never send. }
         newest: { type: integer }
         lost: { type: integer }
     BotProblem:

@@ -366,7 +366,7 @@
       required: [since, leftOut, "1s", "10s", "1m", start]
       properties:
         since: { $ref: "#/components/schemas/Time" }
-        leftOut: { type: integer }
+        leftOut: { type: integer, description: "Requests that were not timed. Rates and bursts count them too" }
         "1s": { $ref: "#/components/schemas/Window" }
         "10s": { $ref: "#/components/schemas/Window" }
         "1m": { $ref: "#/components/schemas/Window" }
@@ -386,7 +386,7 @@
         whole: { $ref: "#/components/schemas/Quantiles" }
         bursts: { $ref: "#/components/schemas/Bursts" }
     Quantiles:
-      description: Nanoseconds.
+      description: Nanoseconds, accurate to 1 %, or to 6 % for one account.
       type: object
       required: [count, p50, p99, p999, max]
       properties:

@@ -13,6 +13,7 @@ from urllib.parse import urlencode, urlsplit
 
 from outcry.feed.update import Book, FeedError, Message
 
+_INVALID_SYMBOL = -1121
 # The server sends something at least every 15 seconds.
 _SILENCE_SECONDS_MAX = 20.0
 _RETRY_SECONDS = 1.0
@@ -50,9 +51,7 @@ class ServerEvents:
             except (OSError, HTTPException) as error:
                 cause = error
             except FeedError as error:
-                advice = " A book needs --mirror, feed.sources or a recorded order book."
-                is_missing = str(error).startswith(("Invalid symbol", "Invalid venue"))
-                raise FeedError(f"{book.venue}:{book.symbol}: {error}{advice if is_missing else ''}") from None
+                raise FeedError(f"{book.venue}:{book.symbol}: {error}") from None
         raise FeedError(f"{', '.join(self._urls)} does not respond ({cause}): start the exchange, or pass another url")
 
     @contextlib.contextmanager
@@ -68,7 +67,9 @@ class ServerEvents:
             self._socket = connection.sock
             with connection.getresponse() as response:
                 if response.status == 400 and "json" in response.getheader("content-type", ""):
-                    raise FeedError(json.load(response)["msg"])
+                    rejection = json.load(response)
+                    advice = " A book needs --feed, --mirror or a recorded order book."
+                    raise FeedError(rejection["msg"] + (advice if rejection["code"] == _INVALID_SYMBOL else ""))
                 if response.status != 200 or self._closed.is_set():
                     raise HTTPException(f"status {response.status}")
                 yield response
