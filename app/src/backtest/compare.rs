@@ -80,7 +80,9 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
     };
     let results = Processes { runs: &runs, folder: folder.path(), running: Vec::new() }
         .run_all(jobs, stop)?;
-    let comparison = Comparison { command: command_line(&options.command), runs, results };
+    let recordings = options.markets.market.iter().map(|path| path.display().to_string()).collect();
+    let comparison =
+        Comparison { command: command_line(&options.command), recordings, runs, results };
     write_reports(options, &comparison, out)?;
     if stop.load(Ordering::Acquire) {
         return Ok(Problem::Interrupted.exit_code());

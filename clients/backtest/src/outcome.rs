@@ -187,7 +187,7 @@ pub struct Outcome {
     pub shift_ms: i64,
     /// The most important first.
     pub problems: Vec<Problem>,
-    /// Those that put the whole result in doubt, and come before it.
+    /// Impossible data that the bot has traded on. They put the whole result in doubt, and come before it.
     pub leading_warnings: Vec<String>,
     pub warnings: Vec<String>,
     /// Names as in the JSON, and values.
@@ -250,7 +250,7 @@ impl Outcome {
         let [mut result, money, mut trading] = summary.figures();
         let number =
             |ratio: Option<Ratio>| ratio.map_or("–".to_owned(), |it| rounded(Amount(it.0), 2));
-        if let Some(it) = self.revaluation(summary) {
+        if let Some(it) = self.revaluation(summary).filter(|revaluation| revaluation.fills > 0) {
             let (revalued, all) = (grouped(it.fills), grouped(summary.fills));
             let remark =
                 format!("{}, {revalued} of {all} fills at the next recorded price", summary.quote);
@@ -294,6 +294,11 @@ impl Outcome {
         Some([(before, earlier), (after, trips.len() - earlier)])
     }
 
+    /// The recorded time of `--test-from`, if it divides the run.
+    pub(crate) fn test_date(&self) -> Option<Stamp> {
+        self.periods.halves().and(self.periods.split)
+    }
+
     /// That of the fills which a summary covers.
     pub(crate) fn revaluation(&self, summary: &Summary) -> Option<Revaluation> {
         let is_covered =
@@ -328,8 +333,10 @@ impl Outcome {
             Mode::Lockstep => {
                 "In lockstep the market waits while the bot thinks. Orders are delayed only by --latency."
             }
-            Mode::SkipIdle => {"The market waited while the bot worked. Orders are delayed only by --latency."}
-Mode::Accelerated | Mode::RealTime => {
+            Mode::SkipIdle => {
+                "The market waited while the bot worked. Orders are delayed only by --latency."
+            }
+            Mode::Accelerated | Mode::RealTime => {
                 "The bot and the market ran side by side, so another run may give another result."
             }
         });

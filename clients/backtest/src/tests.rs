@@ -89,7 +89,8 @@ fn names_stay_text_and_the_page_loads_nothing() {
         let outcome =
             Outcome { problems: vec![Problem::Damaged(MARKUP.to_owned())], ..outcome(minutes) };
         let page = html(&outcome);
-        for absent in ["<script", "\u{1b}", "http:", "https:", "href", "src="] {
+        assert_eq!(page.matches("<script").count(), 1, "only the script of the charts");
+        for absent in ["<script>", "\u{1b}", "http:", "https:", "href", "src="] {
             assert!(!page.contains(absent), "{absent}");
         }
         assert!(page.contains("whether the high or the low came first"));

@@ -1,5 +1,8 @@
 """Checks the web UI. Pictures of each view go to the folder that OUTCRY_PAGE_PICTURES names."""
 
+import os
+import sys
+
 from support.commands import run
 from support.manual import block
 from support.paths import ROOT
@@ -20,3 +23,12 @@ def test_the_owner_sees_requests_and_moves_a_price(run_in_browser, binary):
 def test_the_venues_view_and_a_page_of_ones_own_show_the_generated_venues(run_in_browser, binary):
     page = block("docs/guides/market-data.md", "html", "obi.html")
     assert "everything passed" in run_in_browser("venues.js", binary, page)
+
+
+def test_the_reports_of_a_backtest_zoom_and_fit_a_phone(run_in_browser, binary, tmp_path):
+    (tmp_path / "ABCUSDT_1h.csv").write_bytes((ROOT / "clients/examples/BTCUSDT_1h.csv").read_bytes())
+    backtest = [binary, "backtest", "ABCUSDT_1h.csv", "--from=2024-03-01", "--to=2024-03-03", "--test-from=2024-03-02"]
+    bot = ["--lockstep", "--", sys.executable, ROOT / "tests/acceptance/backtest/buying_bot.py"]
+    run(*backtest, "--report=single.html", *bot, cwd=tmp_path, env=os.environ | {"ENTRY": "1", "SIZE": "0.1"})
+    run(*backtest, "--report=runs.html", "--vary=ENTRY=1,30", "--vary=SIZE=0.1,0.05", *bot, cwd=tmp_path)
+    assert "everything passed" in run_in_browser("reports.js", "single.html", "runs.html")

@@ -9,13 +9,16 @@ use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use anyhow::{Result, ensure};
-use protocol::Amount;
+use protocol::{Amount, MILLISECOND_NS, Stamp};
 use serde_json::{Map, Value, json};
 
+use crate::html::charts::equity_curve;
 use crate::json;
 use crate::outcome::Outcome;
 
 const RUNS_MAX: usize = 10_000;
+/// The field of a [`RunResult`] that only the page and the title use. The JSON report leaves it out.
+const SHOWN: &str = "shown";
 /// The beginnings of the variables that the backtest sets or reads itself, and its other variables.
 const OWN_VARIABLES: [&str; 3] = ["BASE_HTTP", "BASE_WS", "OUTCRY_"];
 const OWN_NAMES: &str = "SYMBOL FUTURES_SYMBOL REF_PRICE ADMIN_TOKEN BOT_DIR BACKTEST_DATA \
@@ -114,6 +117,12 @@ impl RunResult {
         let mut json = json::run(outcome);
         json["warnings"] = outcome.all_warnings().chain(outcome.summary.caveats()).collect();
         json["total"] = json::total(outcome);
+        json["hasImpossibleData"] = (!outcome.leading_warnings.is_empty()).into();
+        json[SHOWN] = json!({
+            "symbols": outcome.title(),
+            "testFrom": outcome.test_date().map(|time| time.0 / MILLISECOND_NS),
+            "equity": equity_curve(outcome, &outcome.history, |point| Some(point.total_return)),
+        });
         RunResult(json)
     }
 
@@ -126,6 +135,10 @@ impl RunResult {
 
     pub fn is_complete(&self) -> bool {
         self.0["complete"] == true
+    }
+
+    fn has_impossible_data(&self) -> bool {
+        self.0["hasImpossibleData"] == true
     }
 
     /// A figure of `total`, as in `/before/profit`, in units of 10^-8. An incomplete run has none.
@@ -141,9 +154,20 @@ impl RunResult {
     }
 }
 
+/// The market that all complete runs have played.
+struct Played<'a> {
+    symbols: &'a str,
+    kinds: Vec<&'a str>,
+    from: Stamp,
+    to: Stamp,
+    test_from: Option<Stamp>,
+}
+
 #[derive(Debug, Clone)]
 pub struct Comparison {
     pub command: String,
+    /// As they were named.
+    pub recordings: Vec<String>,
     pub runs: Runs,
     /// One for each run.
     pub results: Vec<RunResult>,
@@ -162,11 +186,25 @@ impl Comparison {
                 .into_iter()
                 .map(|(name, value)| (name.to_owned(), value.into()));
             let mut json = json.clone();
+            json.as_object_mut().and_then(|fields| fields.remove(SHOWN));
             json["values"] = Map::from_iter(values).into();
             json["seed"] = self.runs.seed(run).into();
             json
         });
         json!({ "complete": self.is_complete(), "warnings": self.warnings(), "runs": Vec::from_iter(runs) })
+    }
+
+    /// `None` if no run is complete.
+    fn played(&self) -> Option<Played<'_>> {
+        let result = self.results.iter().find(|result| result.is_complete())?;
+        let time = |ms: &Value| Some(Stamp(ms.as_u64()? * MILLISECOND_NS));
+        Some(Played {
+            symbols: result.0[SHOWN]["symbols"].as_str()?,
+            kinds: result.texts("data").collect(),
+            from: time(&result.0["recordedFrom"])?,
+            to: time(&result.0["recordedTo"])?,
+            test_from: time(&result.0[SHOWN]["testFrom"]),
+        })
     }
 
     /// The variables whose values have all given the same results.

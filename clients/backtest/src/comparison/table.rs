@@ -6,10 +6,10 @@ use std::fmt;
 
 use cli_support::text::{count, one_line};
 use pnl::Ratio;
-use pnl::text::{percent, rounded, signed};
+use pnl::text::{percent, rounded, signed, time};
 use protocol::{Amount, SCALE};
 
-use super::{Comparison, RunResult};
+use super::{Comparison, Played, RunResult, SHOWN};
 
 /// The most warnings and failures that are shown. The JSON has all.
 const NOTES_MAX: usize = 10;
@@ -46,6 +46,12 @@ pub(super) struct Table {
     pub(super) rows: Vec<Vec<String>>,
 }
 
+impl Played<'_> {
+    pub(super) fn title(&self) -> String {
+        format!("{}, {} to {} UTC", self.symbols, time(self.from), time(self.to))
+    }
+}
+
 impl Combination<'_> {
     /// A figure of its complete runs, the lowest first.
     fn figures(&self, path: &str) -> Vec<Amount> {
@@ -61,6 +67,17 @@ impl Combination<'_> {
         figures.get(figures.len().saturating_sub(1) / 2).copied()
     }
 
+    pub(super) fn has_impossible_data(&self) -> bool {
+        self.results.iter().any(RunResult::has_impossible_data)
+    }
+
+    /// That of the seed with the median profit.
+    pub(super) fn equity_curve(&self) -> Option<&str> {
+        let median = Some(self.median("/profit")?);
+        let result = self.results.iter().find(|result| result.figure("/profit") == median)?;
+        result.0[SHOWN]["equity"].as_str()
+    }
+
     fn status(&self) -> String {
         let failed = Vec::from_iter(self.results.iter().filter(|result| !result.is_complete()));
         let status = failed.first().map(|result| result.0["status"].as_str().unwrap_or_default());
@@ -69,6 +86,7 @@ impl Combination<'_> {
                 format!("{status} in {} of {}", failed.len(), self.results.len())
             }
             Some(status) => status.to_owned(),
+            None if self.has_impossible_data() => "IMPOSSIBLE DATA".to_owned(),
             None if self.results.iter().any(|result| result.texts("warnings").next().is_some()) => {
                 "warning".to_owned()
             }
@@ -108,7 +126,19 @@ impl Comparison {
         title
     }
 
-    /// The best comes first. With `--test-from` that is the best before that date, so that the time after it tests the choice.
+    /// The best comes first. With `--test-from` that is the best before that date, so that the time after it tests the
+    /// choice. A profit from impossible data comes after all others.
+    pub(super) fn ranked(&self) -> Vec<Combination<'_>> {
+        let path = if self.is_divided() { "/before/profit" } else { "/profit" };
+        let mut combinations = self.combinations();
+        combinations.sort_by_cached_key(|combination| {
+            let profit = combination.median(path);
+            (profit.is_none(), combination.has_impossible_data(), Reverse(profit))
+        });
+        combinations
+    }
+
+    /// It has a row for each of [`Comparison::ranked`].
     pub(super) fn table(&self) -> Table {
         let mut columns =
             Vec::from_iter(self.runs.variables.iter().map(|variable| variable.name.as_str()));
@@ -120,12 +150,9 @@ impl Comparison {
             columns.extend(["before", "after"]);
         }
         columns.extend(["return", "drawdown", "trades", "status"]);
-        let rank = if self.is_divided() { "/before/profit" } else { "/profit" };
-        let mut combinations = self.combinations();
-        combinations.sort_by_cached_key(|combination| Reverse(combination.median(rank)));
         Table {
             columns: columns.into_iter().map(str::to_owned).collect(),
-            rows: combinations.iter().map(|combination| self.row(combination)).collect(),
+            rows: self.ranked().iter().map(|combination| self.row(combination)).collect(),
         }
     }
 
@@ -187,8 +214,8 @@ impl Comparison {
     /// The header, and a row for each run. The first cells of a row are the values of the variables.
     pub fn csv_rows(&self) -> Vec<Vec<String>> {
         let names = self.runs.variables.iter().map(|variable| variable.name.as_str());
-        let header =
-            names.chain(["seed", "status", "warnings"]).chain(CSV_FIGURES.map(|(name, _)| name));
+        let header = names.chain(["seed", "status", "warnings"]);
+        let header = header.chain(CSV_FIGURES.map(|(name, _)| name)).chain(["impossible_data"]);
         let rows = self.results.iter().enumerate().map(|(run, result)| {
             let mut cells = Vec::from_iter(
                 self.runs.values(run).into_iter().map(|(_, value)| value.to_owned()),
@@ -202,6 +229,7 @@ impl Comparison {
             cells.extend(
                 CSV_FIGURES.map(|(_, path)| result.figure(path).map(plain).unwrap_or_default()),
             );
+            cells.push(result.has_impossible_data().to_string());
             cells
         });
         [header.map(str::to_owned).collect()].into_iter().chain(rows).collect()
@@ -210,7 +238,17 @@ impl Comparison {
 
 impl fmt::Display for Comparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "\n{}\n", one_line(&self.title(), LINE_LENGTH_MAX))?;
+        writeln!(f, "\n{}", one_line(&self.title(), LINE_LENGTH_MAX))?;
+        if let Some(played) = self.played() {
+            let test = played.test_from.map(|date| format!(", test from {}", time(date)));
+            writeln!(
+                f,
+                "{}{}",
+                one_line(&played.title(), LINE_LENGTH_MAX),
+                test.unwrap_or_default()
+            )?;
+        }
+        writeln!(f)?;
         let Table { columns, rows } = self.table();
         let lines = || [&columns].into_iter().chain(&rows);
         let width =

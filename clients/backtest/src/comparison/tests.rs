@@ -16,7 +16,8 @@ fn comparison(
         }
         None => RunResult::without_figures("bot-failed", "<script>\u{1b}[2J"),
     };
-    Comparison { command: "bot".to_owned(), results: (0..runs.count()).map(result).collect(), runs }
+    let results = (0..runs.count()).map(result).collect();
+    Comparison { command: "bot".to_owned(), recordings: vec!["a.csv".to_owned()], results, runs }
 }
 
 #[test]
@@ -32,6 +33,17 @@ fn the_best_median_comes_first_and_a_failed_run_is_a_row() {
     assert_eq!(comparison.to_json()["runs"][17]["values"], json!({ "A": "x", "B": "v" }));
     assert!(!comparison.is_complete());
     assert!(!comparison.html().contains("<script") && !comparison.to_string().contains('\u{1b}'));
+}
+
+#[test]
+fn a_profit_from_impossible_data_is_marked_and_comes_after_the_others() {
+    let mut comparison = comparison(&["A=1,900,x,2"], 1, |values, _| values[0].1.parse().ok());
+    comparison.results[1].0["hasImpossibleData"] = true.into();
+    let rows = comparison.table().rows;
+    assert_eq!(Vec::from_iter(rows.iter().map(|row| &*row[0])), ["2", "1", "900", "x"]);
+    assert_eq!(rows[2].last().unwrap(), "IMPOSSIBLE DATA");
+    assert_eq!(comparison.csv_rows()[2].last().unwrap(), "true");
+    assert!(comparison.html().contains("<tr class=\"doubtful\"><th scope=\"row\">A=900"));
 }
 
 #[test]

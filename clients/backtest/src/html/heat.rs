@@ -17,6 +17,8 @@ const STRENGTH_MAX: i128 = 50;
 pub(crate) struct Cell {
     pub(crate) value: i128,
     pub(crate) text: String,
+    /// It gets a mark in place of a color, and does not set the scale of the others.
+    pub(crate) is_doubtful: bool,
 }
 
 /// A row is its name and a cell for each column. `corner` stands above the names.
@@ -27,7 +29,8 @@ pub(crate) fn heat_map(
     rows: &[(String, Vec<Option<Cell>>)],
 ) -> String {
     let cells = rows.iter().flat_map(|(_, cells)| cells.iter().flatten());
-    let largest = cells.map(|cell| cell.value.abs()).max().unwrap_or(0);
+    let largest =
+        cells.filter(|cell| !cell.is_doubtful).map(|cell| cell.value.abs()).max().unwrap_or(0);
     let title = escaped(title);
     let mut html = format!(
         "<h2>{title}</h2>\n<div class=\"heat\" tabindex=\"0\" role=\"region\" aria-label=\"{title}\"><table><thead><tr><th scope=\"col\">{}",
@@ -50,6 +53,9 @@ pub(crate) fn heat_map(
 }
 
 fn colored(cell: &Cell, largest: i128) -> String {
+    if cell.is_doubtful {
+        return format!("<td class=\"n doubtful\"><b>!</b> {}", escaped(&cell.text));
+    }
     let color = if cell.value < 0 { "sell" } else { "buy" };
     let strength = mul_div(cell.value.abs(), STRENGTH_MAX, largest);
     format!(
@@ -66,7 +72,8 @@ pub(super) fn months(outcome: &Outcome) -> String {
         let year = numbers.next().unwrap_or_default().to_owned();
         let month: usize = numbers.next().and_then(|month| month.parse().ok()).unwrap_or(1);
         let text = signed(percent(period.total_return));
-        let cell = period.total_return.map(|ratio| Cell { value: ratio.0, text });
+        let cell =
+            period.total_return.map(|ratio| Cell { value: ratio.0, text, is_doubtful: false });
         years.entry(year).or_insert_with(|| vec![None; MONTHS.len()])[month - 1] = cell;
     }
     if years.is_empty() {

@@ -1,10 +1,9 @@
-//! The report as one page without scripts. Its size is limited, however long the run was.
+//! The report as one page that loads nothing. Its size is limited, however long the run was.
 
-mod charts;
+pub(crate) mod charts;
+pub(crate) mod figure;
 pub(crate) mod heat;
-mod plot;
-pub(crate) mod tables;
-mod zoom;
+mod tables;
 
 use html_page::{escaped, html_page};
 
@@ -18,7 +17,7 @@ pub fn html(outcome: &Outcome) -> String {
     let limits = outcome.limits().into_iter().map(|it| format!("<li>{}", escaped(it)));
     let parts = [
         head(outcome),
-        zoom::charts(outcome),
+        charts::charts(outcome),
         format!("<h2>Figures</h2>\n{}", figures(outcome)),
         tables::parts(outcome),
         heat::months(outcome),
@@ -91,12 +90,9 @@ fn figures(outcome: &Outcome) -> String {
 }
 
 fn settings(outcome: &Outcome) -> String {
-    let mut recordings = Vec::from_iter(outcome.recordings.iter().take(RECORDINGS_MAX).cloned());
-    let more = outcome.recordings.len() - recordings.len();
-    recordings.extend((more > 0).then(|| format!("and {more} more")));
     let kinds = Vec::from_iter(outcome.kinds.iter().map(|it| it.as_str()));
     let mut rows = vec![
-        ("recording", format!("{} ({})", recordings.join(", "), kinds.join(", "))),
+        ("recording", format!("{} ({})", recordings_text(&outcome.recordings), kinds.join(", "))),
         ("mode", format!("{}, because {}", outcome.mode.as_str(), outcome.mode_reason)),
     ];
     let shifted =
@@ -105,6 +101,13 @@ fn settings(outcome: &Outcome) -> String {
     let rows = rows.iter().chain(&outcome.settings);
     let rows = rows.map(|(name, value)| format!("<dt>{}<dd>{}", label(name), escaped(value)));
     format!("<dl class=\"settings\">{}</dl>\n", rows.collect::<String>())
+}
+
+pub(crate) fn recordings_text(all: &[String]) -> String {
+    let mut named = Vec::from_iter(all.iter().take(RECORDINGS_MAX).cloned());
+    let more = all.len() - named.len();
+    named.extend((more > 0).then(|| format!("and {more} more")));
+    named.join(", ")
 }
 
 /// Converts `rateLimits` to `Rate limits`.

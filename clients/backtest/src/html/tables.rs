@@ -13,7 +13,7 @@ use crate::outcome::{Outcome, part_name, span_text};
 const END_ROWS: usize = 250;
 
 /// A column whose name begins with `>` holds numbers.
-pub(crate) fn table<T>(
+fn table<T>(
     title: &str,
     columns: &[&str],
     rows: &[T],

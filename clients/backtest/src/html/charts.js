@@ -1,0 +1,256 @@
+// Draws the charts of a report. They share one time span, which the reader changes by dragging or with keys.
+
+/** @typedef {[time: number, value: number]} Point */
+/** @typedef {[time: number, open: number, high: number, low: number, close: number]} Candle */
+/** @typedef {[time: number, price: number, quantity: number, count: number]} Fills */
+/**
+ * @typedef {object} Chart
+ * @property {{ class: string, points: Point[] }[]} [lines]
+ * @property {boolean} [isDrawdown] its line is in percent, and is filled up to zero
+ * @property {number} [intervalMs] of the candles and of the groups of fills
+ * @property {Candle[]} [candles]
+ * @property {Fills[]} [buys]
+ * @property {Fills[]} [sells]
+ */
+/** @typedef {{ x: (time: number) => number, y: (value: number) => number, width: number, height: number }} Frame */
+
+const DAY_MS = 86_400_000;
+/** The lengths of candles and of the steps of the time axis, in seconds. Beyond the last they double. */
+const SECONDS = [1, 2, 5, 15, 30, 60, 120, 300, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400];
+const CANDLE_WIDTH_MIN = 3;
+const TIME_LABEL_WIDTH = 120;
+const VALUE_STEPS_MAX = 5;
+/** A shorter drag is a click. */
+const DRAG_MIN = 6;
+/** The narrowest span, as a share of the run. The data has about 2,000 intervals. */
+const SPAN_MIN = 1 / 200;
+/** Triangles whose tips are at the price. */
+const MARKERS = { buy: 'l4.5 8h-9z', sell: 'l4.5 -8h-9z' };
+
+const section = /** @type {HTMLElement} */ (document.querySelector('.charts'));
+const runFrom = Number(section.dataset.from);
+const runTo = Math.max(Number(section.dataset.to), runFrom + 1);
+const testFrom = Number(section.dataset.test);
+const plots = [...section.querySelectorAll('svg')].map((svg) => ({
+  svg,
+  chart: /** @type {Chart} */ (JSON.parse(svg.dataset.chart ?? '{}')),
+}));
+const spanText = document.createElement('span');
+const showAll = document.createElement('button');
+let span = { from: runFrom, to: runTo };
+
+/** @param {Element} parent @param {string} tag @param {Record<string, string | number>} attributes */
+function add(parent, tag, attributes, text = '') {
+  const element = document.createElementNS(section.querySelector('svg')?.namespaceURI ?? null, tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
+  element.textContent = text;
+  return parent.appendChild(element);
+}
+
+const timeText = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 19).replace('T', ' ');
+const numberText = (/** @type {number} */ value) => value.toLocaleString('en-US', { maximumFractionDigits: 8 });
+
+/** @param {number} ms */
+function durationText(ms) {
+  if (ms % DAY_MS === 0) return ms === DAY_MS ? '1 day' : `${ms / DAY_MS} days`;
+  if (ms % 3_600_000 === 0) return `${ms / 3_600_000} h`;
+  return ms % 60_000 === 0 ? `${ms / 60_000} min` : `${ms / 1000} s`;
+}
+
+/** The shortest usual duration that is at least `leastMs`, and a multiple of `unitMs`. @param {number} leastMs */
+function usualDuration(leastMs, unitMs = 1) {
+  const usual = SECONDS.map((seconds) => seconds * 1000).find((ms) => ms >= leastMs && ms % unitMs === 0);
+  const longest = Math.max(DAY_MS, unitMs);
+  return usual ?? longest * 2 ** Math.max(0, Math.ceil(Math.log2(leastMs / longest)));
+}
+
+/** The points in the span, and one on each side, so that a line reaches the edges. @param {Point[]} points */
+function pointsInSpan(points) {
+  const first = points.findLastIndex(([time]) => time <= span.from);
+  const last = points.findIndex(([time]) => time >= span.to);
+  return points.slice(Math.max(first, 0), last < 0 ? undefined : last + 1);
+}
+
+/**
+ * Merges the rows of each interval that overlaps the span. A merged row has the time of its first one.
+ * @template {Candle | Fills} Row
+ * @param {Row[]} rows @param {number} intervalMs @param {(earlier: Row, later: Row) => Row} merge
+ */
+function merged(rows, intervalMs, merge) {
+  /** @type {Map<number, Row>} */
+  const byStart = new Map();
+  for (const row of rows) {
+    const start = row[0] - (row[0] % intervalMs);
+    if (start + intervalMs <= span.from || start > span.to) continue;
+    const earlier = byStart.get(start);
+    byStart.set(start, earlier ? merge(earlier, row) : row);
+  }
+  return [...byStart.values()];
+}
+
+/** @type {(earlier: Candle, later: Candle) => Candle} */
+const mergeCandles = ([time, open, high, low], [, , laterHigh, laterLow, close]) => [
+  time,
+  open,
+  Math.max(high, laterHigh),
+  Math.min(low, laterLow),
+  close,
+];
+
+/** @type {(earlier: Fills, later: Fills) => Fills} */
+const mergeFills = ([time, price, quantity, count], [, laterPrice, laterQuantity, laterCount]) => [
+  time,
+  (price * quantity + laterPrice * laterQuantity) / (quantity + laterQuantity),
+  quantity + laterQuantity,
+  count + laterCount,
+];
+
+/**
+ * Draws the grid and both axes around these values.
+ * @param {SVGSVGElement} svg @param {number[]} values @param {boolean} isPercent @returns {Frame}
+ */
+function drawFrame(svg, values, isPercent) {
+  const { width, height } = svg.getBoundingClientRect();
+  const least = values.length ? Math.min(...values) : 0;
+  const most = values.length ? Math.max(...values) : 0;
+  const stepMin = Math.max((most - least) / VALUE_STEPS_MAX, isPercent ? 0.01 : Math.abs(most) / 1e5, 1e-8);
+  const exponent = Math.floor(Math.log10(stepMin));
+  const step = ([1, 2, 5].find((factor) => factor * 10 ** exponent >= stepMin) ?? 10) * 10 ** exponent;
+  const highest = Math.ceil(most / step);
+  const lowest = Math.min(Math.floor(least / step), highest - 1);
+  const x = (/** @type {number} */ time) => ((time - span.from) / (span.to - span.from)) * width;
+  const y = (/** @type {number} */ value) => ((highest - value / step) / (highest - lowest)) * height;
+  const axis = add(svg, 'g', { class: 'axis' });
+  const minimumFractionDigits = Math.min(Math.max(0, -Math.floor(Math.log10(step) + 1e-9)), 8);
+  for (let line = lowest; line <= highest; line += 1) {
+    const label = (line * step).toLocaleString('en-US', { minimumFractionDigits });
+    add(axis, 'line', { x2: width, y1: y(line * step), y2: y(line * step) });
+    add(axis, 'text', { x: width + 8, y: y(line * step) + 4 }, label + (isPercent ? ' %' : ''));
+  }
+  const timeStep = usualDuration(((span.to - span.from) * TIME_LABEL_WIDTH) / width);
+  for (let time = Math.ceil(span.from / timeStep) * timeStep; time <= span.to; time += timeStep) {
+    const text = timeText(time);
+    const label = time % DAY_MS === 0 ? text.slice(0, 10) : text.slice(11, timeStep < 60_000 ? 19 : 16);
+    // A label at the left edge would be cut off.
+    const anchor = x(time) < TIME_LABEL_WIDTH / 3 ? 'start' : 'middle';
+    add(axis, 'text', { x: x(time), y: height + 18, 'text-anchor': anchor }, label);
+  }
+  return { x, y, width, height };
+}
+
+/** @param {Element} area @param {Candle[]} candles @param {number} intervalMs @param {Frame} frame */
+function drawCandles(area, candles, intervalMs, { x, y }) {
+  const half = Math.min((x(intervalMs) - x(0)) * 0.35, 8);
+  const paths = { wick: '', rising: '', falling: '' };
+  for (const [time, open, high, low, close] of candles) {
+    const middle = x(time - (time % intervalMs) + intervalMs / 2);
+    paths.wick += `M${middle} ${y(high)}V${y(low)}`;
+    paths[close >= open ? 'rising' : 'falling'] += `M${middle - half} ${y(open)}h${2 * half}V${y(close)}h${-2 * half}z`;
+  }
+  for (const [name, d] of Object.entries(paths)) add(area, 'path', { class: name, d });
+}
+
+/** @param {Element} svg @param {'buy' | 'sell'} side @param {Fills[]} groups @param {number} intervalMs @param {Frame} frame */
+function drawFills(svg, side, groups, intervalMs, { x, y, width }) {
+  for (const [time, price, quantity, count] of groups) {
+    const middle = Math.min(Math.max(x(time - (time % intervalMs) + intervalMs / 2), 0), width);
+    const marker = add(svg, 'path', { class: side, d: `M${middle} ${y(price)}${MARKERS[side]}` });
+    const what = `${side === 'buy' ? 'Bought' : 'Sold'} ${numberText(quantity)} at ${numberText(price)}`;
+    add(marker, 'title', {}, `${what} in ${count} fill${count === 1 ? '' : 's'}, from ${timeText(time)}`);
+  }
+}
+
+/** @param {SVGSVGElement} svg @param {Chart} chart */
+function drawChart(svg, chart) {
+  svg.replaceChildren();
+  const shortest = ((span.to - span.from) * CANDLE_WIDTH_MIN) / Math.max(svg.getBoundingClientRect().width, 1);
+  const intervalMs = usualDuration(Math.max(shortest, chart.intervalMs ?? 1), chart.intervalMs);
+  const candles = merged(chart.candles ?? [], intervalMs, mergeCandles);
+  const buys = merged(chart.buys ?? [], intervalMs, mergeFills);
+  const sells = merged(chart.sells ?? [], intervalMs, mergeFills);
+  const lines = (chart.lines ?? []).map((line) => ({ ...line, points: pointsInSpan(line.points) }));
+  const values = [
+    ...[...lines.flatMap((line) => line.points), ...buys, ...sells].map(([, value]) => value),
+    ...candles.flatMap(([, , high, low]) => [high, low]),
+    ...(chart.isDrawdown ? [0] : []),
+  ];
+  const frame = drawFrame(svg, values, Boolean(chart.isDrawdown));
+  const { x, y, width, height } = frame;
+  if (testFrom <= span.to) {
+    const left = Math.max(x(testFrom), 0);
+    add(svg, 'rect', { class: 'tested', x: left, width: width - left, height });
+    if (testFrom >= span.from) add(svg, 'line', { class: 'test-date', x1: left, x2: left, y2: height });
+    if (svg === plots[0]?.svg) add(svg, 'text', { class: 'test-label', x: left + 6, y: 14 }, 'Test period');
+  }
+  // A nested image cuts off what lies outside the span.
+  const area = add(svg, 'svg', { class: 'area', width, height });
+  for (const { class: name, points } of lines.filter((line) => line.points.length)) {
+    const outline = points.map(([time, value]) => `${x(time)} ${y(value)}`).join(' ');
+    const closing = chart.isDrawdown ? `V${y(0)}H${x(points[0]?.[0] ?? 0)}z` : '';
+    add(area, 'path', { class: name, d: `M${outline}${closing}` });
+  }
+  drawCandles(area, candles, intervalMs, frame);
+  drawFills(svg, 'buy', buys, intervalMs, frame);
+  drawFills(svg, 'sell', sells, intervalMs, frame);
+  svg.parentElement?.querySelector('.interval')?.replaceChildren(`of ${durationText(intervalMs)}`);
+}
+
+/** Shows this span, or the nearest one that is inside the run and not too narrow. @param {number} from @param {number} to */
+function zoom(from, to) {
+  const whole = runTo - runFrom;
+  const length = Math.min(Math.max(to - from, whole * SPAN_MIN), whole);
+  const start = Math.min(Math.max((from + to - length) / 2, runFrom), runTo - length);
+  span = { from: start, to: start + length };
+  showAll.hidden = length === whole;
+  spanText.textContent = showAll.hidden
+    ? 'Drag across a chart to zoom, or use the keys + and \u2212.'
+    : `${timeText(span.from)} to ${timeText(span.to)} UTC`;
+  for (const { svg, chart } of plots) drawChart(svg, chart);
+}
+
+/** @param {SVGSVGElement} svg @param {PointerEvent} pressed */
+function drag(svg, pressed) {
+  const { left, width, height } = svg.getBoundingClientRect();
+  const xOf = (/** @type {PointerEvent} */ event) => Math.min(Math.max(event.clientX - left, 0), width);
+  const timeAt = (/** @type {number} */ x) => span.from + (x / width) * (span.to - span.from);
+  const selection = add(svg, 'rect', { class: 'selection', height });
+  let range = { start: 0, end: 0 };
+  svg.setPointerCapture(pressed.pointerId);
+  svg.onpointermove = (moved) => {
+    range = { start: Math.min(xOf(pressed), xOf(moved)), end: Math.max(xOf(pressed), xOf(moved)) };
+    selection.setAttribute('x', String(range.start));
+    selection.setAttribute('width', String(range.end - range.start));
+  };
+  svg.onpointerup = () => range.end - range.start >= DRAG_MIN && zoom(timeAt(range.start), timeAt(range.end));
+  // This also follows a drag that the browser has turned into scrolling.
+  svg.onlostpointercapture = () => {
+    svg.onpointermove = svg.onpointerup = null;
+    selection.remove();
+  };
+}
+
+/** @param {KeyboardEvent} event */
+function zoomByKey(event) {
+  /** How far each end moves, in quarters of the span. @type {Record<string, [number, number]>} */
+  const moves = { '+': [1, -1], '=': [1, -1], '-': [-2, 2], ArrowLeft: [-1, -1], ArrowRight: [1, 1] };
+  const move = moves[event.key];
+  if (!move || event.ctrlKey || event.metaKey || event.altKey) return;
+  event.preventDefault();
+  const quarter = (span.to - span.from) / 4;
+  zoom(span.from + move[0] * quarter, span.to + move[1] * quarter);
+}
+
+const zoomBar = document.createElement('p');
+zoomBar.className = 'zoom';
+showAll.textContent = 'Show all';
+showAll.onclick = () => zoom(runFrom, runTo);
+zoomBar.append(spanText, showAll);
+section.prepend(zoomBar);
+for (const { svg } of plots) {
+  svg.tabIndex = 0;
+  svg.onpointerdown = (event) => event.button === 0 && drag(svg, event);
+  svg.ondblclick = () => zoom(runFrom, runTo);
+  svg.onkeydown = zoomByKey;
+}
+zoom(runFrom, runTo);
+addEventListener('resize', () => zoom(span.from, span.to));
