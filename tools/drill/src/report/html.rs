@@ -72,8 +72,8 @@ fn verdict(report: &Report, enforce_targets: bool) -> String {
     );
     let missed = if enforce_targets { report.missed() } else { Vec::new() };
     for (class, heading, lines) in [
-        ("bad", "Broken promises", &report.all_violations()),
-        ("late", "Missed aims", &missed),
+        ("bad", "Violated guarantees", &report.all_violations()),
+        ("late", "Missed targets", &missed),
         ("plain", "Not tested", &report.left_out),
     ] {
         // A unit stays with its number.

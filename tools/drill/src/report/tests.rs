@@ -80,7 +80,7 @@ fn text_and_html_show_targets_only_if_they_are_enforced() {
         for part in ["target ms", "the target is"] {
             assert_eq!(text.contains(part), is_enforced, "{part}");
         }
-        for part in ["Target, median", "Missed aims", "state late", "a target was missed"] {
+        for part in ["Target, median", "Missed targets", "state late", "a target was missed"] {
             assert_eq!(page.contains(part), is_enforced, "{part}");
         }
         assert!(json::document(&report, is_enforced).contains("aimUs"));
