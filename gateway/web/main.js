@@ -17,6 +17,7 @@ import './performance.js';
 import './price-move.js';
 import './recording.js';
 import { openRequests } from './requests.js';
+import { focusSearch } from './symbol-search.js';
 import { focusTicket, openTicket } from './ticket.js';
 import { openVenues } from './venues.js';
 
@@ -186,6 +187,7 @@ function openLoginDialog() {
 const KEYS = [
   ['1 \u2013 7', 'switch view'],
   ['[  ]', 'previous, next symbol'],
+  ['/', 'search for a symbol'],
   ['b  s', 'buy, sell'],
   ['Enter', 'send the order'],
   ['p', 'freeze or unfreeze the view'],
@@ -198,6 +200,7 @@ const KEYS = [
 const SHORTCUTS = {
   '[': () => step(-1),
   ']': () => step(1),
+  '/': focusSearch,
   b: () => ticket('BUY'),
   s: () => ticket('SELL'),
   p: toggleFreeze,

@@ -94,7 +94,8 @@ export async function openSymbols() {
     const last = h('span', { class: 'num' }, '\u2013');
     const change = h('span', { class: 'num dim' });
     const name = h('b', {}, base, h('i', {}, '/' + quote), contract && ' Perp');
-    const button = h('button', { 'aria-pressed': false, onclick: () => choose(symbol) }, name, last, change);
+    const attributes = { 'aria-pressed': false, 'data-symbol': symbol, onclick: () => choose(symbol) };
+    const button = h('button', attributes, name, last, change);
     tabs.set(symbol, { button, last, change });
   }
   fill($('symbols'), ...[...tabs.values()].map((tab) => tab.button));
@@ -111,7 +112,6 @@ export function choose(symbol) {
   S.symbol = symbol;
   sessionStorage.setItem('symbol', symbol);
   for (const [name, tab] of tabs) setAttr(tab.button, 'aria-pressed', name === symbol);
-  tabs.get(symbol)?.button.scrollIntoView?.({ block: 'nearest', inline: 'nearest' });
   if (isOther) {
     Object.assign(M, { book: null, trades: [], last: '' });
     forgetTradeIds();
@@ -119,6 +119,8 @@ export function choose(symbol) {
     void loadTrades();
   }
   emit('symbol', symbol);
+  // The event ends a search, which moves the tabs.
+  tabs.get(symbol)?.button.scrollIntoView?.({ block: 'nearest', inline: 'nearest' });
   drawPhase();
   draw(drawPrice);
   draw(drawTrades);

@@ -7,13 +7,20 @@ import { S, admin } from './net.js';
 const PAUSE_MS = 1000;
 const SLOW_FACTOR = 10;
 
-/** Two decimal places, or all for an amount below 1. @param {string} amount */
+/** Currencies in which less than a cent does not matter. */
+const HAS_CENTS = /USD|EUR/;
+
+/** In cents, but an amount below 1 of a coin such as BTC keeps all its digits. @param {string} amount */
 function unsigned(amount) {
   const digits = amount.replace('-', '');
-  return Number(digits) < 1 ? exact(digits, 2) : grouped(digits, 2);
+  return Number(digits) < 1 && !HAS_CENTS.test(instrument().quote) ? exact(digits, 2) : grouped(digits, 2);
 }
-/** @param {string} it */
-const gain = (it) => (Number(it) > 0 ? '+' : Number(it) < 0 ? '\u2212' : '') + unsigned(it);
+/** @param {string} amount */
+function gain(amount) {
+  const shown = unsigned(amount);
+  if (!/[1-9]/.test(shown)) return shown;
+  return (amount.startsWith('-') ? '\u2212' : '+') + shown;
+}
 /** @param {string} it */
 const cost = (it) => gain(it).replace('+', '');
 /** @param {string} it */
@@ -68,8 +75,11 @@ function show(result, error = '') {
   set(note, result ? `Amounts are in ${result.quote}. ${meaning}` : error);
   if (!result) return;
   const profit = Number(result.tradingProfit);
-  set($('profit').lastChild, `${gain(result.tradingProfit)} ${result.quote}`);
-  setAttr($('profit'), 'data-side', profit > 0 ? 'buy' : profit < 0 ? 'sell' : '');
+  const side = profit > 0 ? 'buy' : profit < 0 ? 'sell' : '';
+  for (const element of [$('profit').lastChild, values[0]]) {
+    set(element, `${gain(result.tradingProfit)} ${result.quote}`);
+    setAttr(element, 'data-side', side);
+  }
 }
 
 function currentPath() {

@@ -226,6 +226,24 @@ async function useKeys(page) {
   await until('trades after unfreezing', async () => (await text(page, '#trades')) !== held);
 }
 
+/** The search narrows the tabs, and Enter chooses the first symbol or contract that remains. */
+async function search(page) {
+  const tabs = page.locator('#symbols > :visible');
+  const all = await tabs.count();
+  await page.keyboard.press('/');
+  await page.keyboard.type('no such coin');
+  await page.locator('#no-symbol').waitFor();
+  await page.fill('#search', 'ltc perp');
+  assert.equal(await tabs.count(), 1);
+  await page.keyboard.press('Enter');
+  await has(page, '#symbols [aria-pressed=true]', /LTC.*Perp/);
+  assert.equal(await tabs.count(), all);
+  await page.fill('#search', 'btcusdt');
+  await page.keyboard.press('Enter');
+  await has(page, '#symbols [aria-pressed=true]', /^BTC(?!.*Perp)/);
+  await has(page, '#trades', /\d/);
+}
+
 /** The layout must not shift without user input. */
 async function checkLayoutShift(page) {
   await drawn(page);
@@ -382,6 +400,7 @@ async function main() {
     halt: () => halt(page),
     'keyboard shortcuts': () => useKeys(page),
     'layout shift': () => checkLayoutShift(page),
+    search: () => search(page),
     account: () => checkAccount(page, one).then(() => isSilent(page)),
     futures: () => checkFutures(one),
     faults: () => checkFaults(page, one),

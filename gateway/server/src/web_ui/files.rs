@@ -72,6 +72,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "positions.js" SCRIPT,
     "recording.js" SCRIPT,
     "rule-form.js" SCRIPT,
+    "symbol-search.js" SCRIPT,
     "ticket.js" SCRIPT,
     "venues.js" SCRIPT,
     "venues-chart.js" SCRIPT,
