@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from support.commands import background
 from support.exchange import demo
 from support.manual import assert_printed, block, blocks
 from support.mock_venue import mock_venue
@@ -11,7 +12,7 @@ from support.wait import until
 
 PAGE = "README.md"
 # A new example on the page fails here, until it has a name and a test.
-SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, IMBALANCE, EXEC, PYTEST, BACKTEST = (
+SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, SUBSCRIBE, EXEC, PYTEST, BACKTEST = (
     text.replace("cargo run --release -- ", "outcry ")
     for _, text in blocks(PAGE, "sh")
     if not re.search("cargo xtask|pip install", text)
@@ -38,27 +39,31 @@ def test_ccxt_gets_a_price_at_its_default_url(terminal):
 
 
 def test_the_websocket_bot_prints_its_execution_reports(terminal):
-    _, shown = blocks(PAGE, "text")[0]
     with terminal.serve(SERVE):
-        assert terminal.run(SECOND_TERMINAL + BOT) == shown
+        assert terminal.run(SECOND_TERMINAL + BOT) == block(PAGE, "text", "bot")
 
 
 def test_the_failover_drill_passes(terminal):
-    assert "passed" in terminal.run(DRILL)
+    shown_without_times = re.sub(r" +\d+\.\d", "…", block(PAGE, "text", "drill"))
+    assert_printed(shown_without_times, terminal.run(DRILL))
 
 
-def test_the_imbalance_of_both_venues_is_served(binary, terminal, tmp_path):
-    def synced_response():
-        printed = terminal.run(SECOND_TERMINAL + IMBALANCE)
-        return printed if len(re.findall(r'"venue":"(binance|bitget)"[^{}]*"state":"synced"', printed)) == 2 else None
+def test_the_subscription_has_the_imbalance_of_both_venues(binary, terminal, tmp_path):
+    received = tmp_path / "received.txt"
+    received.touch()
+    subscribe = ["sh", "-ec", f"{SECOND_TERMINAL}exec {SUBSCRIBE.strip()} >{received}"]
+
+    def synced_venues():
+        return set(re.findall(r'"v":"(\w+)".*"st":"synced".*}}\n', received.read_text()))
 
     with (
         demo(binary, tmp_path / "source") as source,
         mock_venue() as bitget,
         terminal.serve(SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget.urls),
+        background(subscribe, cwd=terminal.folder, env=terminal.env),
     ):
-        printed = until(synced_response, "the books of both venues")
-    assert_printed("".join(block(PAGE, "json").split()), printed)
+        until(lambda: synced_venues() == {"binance", "bitget"}, "the books of both venues")
+    assert_printed(block(PAGE, "text", "subscription"), received.read_text())
 
 
 def test_the_pytest_example_passes(terminal):
@@ -68,7 +73,6 @@ def test_the_pytest_example_passes(terminal):
 
 def test_the_backtest_reports_profit_drawdown_and_fees(terminal):
     printed = terminal.run(BACKTEST)
-    _, shown = blocks(PAGE, "text")[1]
-    assert_printed(shown, printed)
+    assert_printed(block(PAGE, "text", "backtest"), printed)
     assert "Fees" in printed
     assert "Warning" not in printed
