@@ -98,7 +98,12 @@ fn check_market(scenario: &Scenario, is_futures: bool) -> Result<()> {
 /// The rules of a built-in scenario as `[[fault]]` tables of a configuration file. Fails if they need its steps.
 pub fn scenario_rules(name: &str) -> Result<String> {
     let all = built_in(false)?;
-    let Some(scenario) = all.iter().find(|it| it.name == name) else { return unknown(name, &all) };
+    let Some(scenario) = all.iter().find(|it| it.name == name) else {
+        return unknown(
+            name,
+            &Vec::from_iter(all.into_iter().filter(Scenario::works_without_steps)),
+        );
+    };
     ensure!(
         scenario.works_without_steps(),
         "scenario {name} needs steps that only `outcry certify --only {name}` runs; `serve` can load {}",
@@ -120,6 +125,11 @@ fn matches(pattern: &str, name: &str) -> bool {
 }
 
 fn unknown<T>(name: &str, all: &[Scenario]) -> Result<T> {
+    let longer = all.iter().map(|scenario| &*scenario.name);
+    let longer = Vec::from_iter(longer.filter(|known| known.starts_with(&format!("{name}-"))));
+    if !longer.is_empty() {
+        bail!("there is no scenario {name}: did you mean {}?", longer.join(" or "));
+    }
     let distances = all.iter().map(|it| (strsim::levenshtein(name, &it.name), &it.name));
     match distances.min().filter(|it| it.0 <= 3) {
         Some((_, near)) => bail!("there is no scenario {name}: did you mean {near}?"),
@@ -168,13 +178,11 @@ mod tests {
             assert_eq!(std::fs::read_dir(folder).unwrap().count(), files.len());
         }
         let page = include_str!("../../../docs/reference/scenarios.md");
-        for Scenario { name, about, correct, evidence, checks, also, .. } in
+        for Scenario { name, about, correct, evidence, checks, .. } in
             [false, true].into_iter().flat_map(|it| built_in(it).unwrap())
         {
-            let [checks, also] =
-                [checks, also].map(|it| Vec::from_iter(it.iter().map(|it| it.name())).join(", "));
-            let row =
-                format!("| `{name}` | {about} | {correct} | {evidence} | {checks} | {also} |");
+            let checks = Vec::from_iter(checks.iter().map(|check| check.name())).join(", ");
+            let row = format!("| `{name}` | {about} | {correct} | {evidence} | {checks} |");
             assert!(page.contains(&row), "docs/reference/scenarios.md lacks\n{row}");
         }
     }

@@ -9,7 +9,7 @@ from support.commands import background, client_environment, run
 from support.exchange import demo
 from support.manual import blocks
 from support.packages import node_packages, python_packages
-from support.paths import CACHE
+from support.paths import CACHE, ROOT
 from support.skips import skip
 from support.wait import until
 
@@ -45,8 +45,8 @@ def examples(page):
 
 
 CLIENTS = examples("docs/start/clients.md")
-FANOUT = examples("docs/reference/fanout.md")
-LOCKSTEP = examples("docs/reference/clock.md")
+FANOUT = [Example("python", "nats-py==2.17.0", (ROOT / "clients/examples/nats_book.py").read_text())]
+LOCKSTEP = [Example("python", "ccxt==4.5.90", (ROOT / "clients/examples/lockstep_bot.py").read_text())]
 
 
 @pytest.fixture(scope="module")

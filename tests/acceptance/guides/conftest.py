@@ -42,7 +42,8 @@ class Terminal:
             words.append("--set=feed.ws_urls=" + ",".join(f"{name}={ws}" for name, (ws, _) in venues.items()))
             words.append("--set=feed.rest_urls=" + ",".join(f"{name}={rest}" for name, (_, rest) in venues.items()))
         words += ["--listen=127.0.0.1:0", f"--ready-file={ready}", "--with-parent"]
-        return launch(words, self.folder / "outcry-data", ready, env=self.env, cwd=self.folder)
+        data = words[words.index("--data") + 1] if "--data" in words else "outcry-data"
+        return launch(words, self.folder / data, ready, env=self.env, cwd=self.folder)
 
 
 @pytest.fixture

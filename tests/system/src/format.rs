@@ -24,16 +24,19 @@ fn in_tests(path: &str) -> PathBuf {
 fn every_released_schema_is_readable() {
     let text =
         fs::read_to_string(test_support::repository_path("docs/internals/format.md")).unwrap();
-    let (_, table) =
-        text.split_once("| file | format | schema | since |\n|---|---|---|---|\n").unwrap();
+    let (_, table) = text.split_once("between releases |\n|---|---|---|---|\n").unwrap();
     let rows: Vec<Vec<&str>> = table
         .lines()
         .take_while(|line| line.starts_with('|'))
         .map(|line| line.trim_matches('|').split('|').map(str::trim).collect())
         .collect();
-    assert!(rows.len() >= 4, "{rows:?}");
-    for row in rows {
-        let schema = u64::from_str_radix(row[2], 16).unwrap();
+    let schemas = Vec::from_iter(rows.iter().flat_map(|row| {
+        let words = row[2..].iter().flat_map(|cell| cell.split([' ', ',']));
+        let hashes = words.filter(|word| !word.is_empty() && !word.starts_with('('));
+        hashes.map(move |hash| (row, u64::from_str_radix(hash, 16).unwrap()))
+    }));
+    assert!(schemas.len() >= 37, "{rows:?}");
+    for (row, schema) in schemas {
         let is_readable = match row[0] {
             "command log" => Command::SCHEMAS.contains(&schema),
             "event log" => Event::SCHEMAS.contains(&schema),
@@ -41,7 +44,7 @@ fn every_released_schema_is_readable() {
             "feed log" => FeedEvent::SCHEMAS.contains(&schema),
             other => panic!("unknown: {other}"),
         };
-        assert!(is_readable, "{row:?}");
+        assert!(is_readable, "{schema:016x} of {}", row[0]);
     }
 }
 

@@ -1,0 +1,28 @@
+"""A ccxt bot for `--lockstep` that moves the clock with plain HTTP. It joins the best bid once a minute."""
+
+import json
+import os
+import urllib.request
+
+import ccxt
+
+
+def clock(**body: object) -> dict:
+    headers = {"Authorization": "Bearer " + os.environ["ADMIN_TOKEN"]}
+    url = os.environ["BASE_HTTP"] + "/admin/v1/clock"
+    return json.load(urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers)))
+
+
+exchange = ccxt.binance({"apiKey": os.environ["KEY_A"], "secret": os.environ["SECRET_A"]})
+urls = exchange.urls["api"].items()
+exchange.urls["api"] = {name: os.environ["BASE_HTTP"] + "/" + url.split("/", 3)[3] for name, url in urls}
+exchange.get_exceptions_by_url = lambda url, table: exchange.exceptions["spot"].get(table, {})
+now = clock(action="step")["time"]
+exchange.nonce = lambda: now
+
+for minute in range(10):
+    bid = exchange.fetch_order_book("BTC/USDT")["bids"][0][0]
+    # Without an id ccxt would generate a random one, and each log would differ.
+    exchange.create_order("BTC/USDT", "limit", "buy", 0.01, bid, {"clientOrderId": f"bid-{minute}"})
+    now = clock(action="run", until=now + 60_000)["time"]
+print("first fill:", exchange.fetch_my_trades("BTC/USDT")[0]["datetime"])
