@@ -32,7 +32,7 @@ impl Comparison {
         body += &self.heat_map("Profit", "/profit");
         body += &self.results_table();
         body += &self.advice();
-        html_page(&title, STYLE, &body)
+        html_page("Comparison of backtests", STYLE, &body)
     }
 
     fn inputs(&self, played: Option<&Played<'_>>) -> String {

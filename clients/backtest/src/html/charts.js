@@ -1,14 +1,14 @@
 // Draws the charts of a report. They share one time span, which the reader changes by dragging or with keys.
 
 /** @typedef {[time: number, value: number]} Point */
-/** @typedef {[time: number, open: number, high: number, low: number, close: number]} Candle */
+/** @typedef {[time: number, open: number, high: number, low: number, close: number]} CandleRow */
 /** @typedef {[time: number, price: number, quantity: number, count: number]} Fills */
 /**
  * @typedef {object} Chart
  * @property {{ class: string, points: Point[] }[]} [lines]
  * @property {boolean} [isDrawdown] its line is in percent, and is filled up to zero
  * @property {number} [intervalMs] of the candles and of the groups of fills
- * @property {Candle[]} [candles]
+ * @property {CandleRow[]} [candles]
  * @property {Fills[]} [buys]
  * @property {Fills[]} [sells]
  */
@@ -73,7 +73,7 @@ function pointsInSpan(points) {
 
 /**
  * Merges the rows of each interval that overlaps the span. A merged row has the time of its first one.
- * @template {Candle | Fills} Row
+ * @template {CandleRow | Fills} Row
  * @param {Row[]} rows @param {number} intervalMs @param {(earlier: Row, later: Row) => Row} merge
  */
 function merged(rows, intervalMs, merge) {
@@ -88,7 +88,7 @@ function merged(rows, intervalMs, merge) {
   return [...byStart.values()];
 }
 
-/** @type {(earlier: Candle, later: Candle) => Candle} */
+/** @type {(earlier: CandleRow, later: CandleRow) => CandleRow} */
 const mergeCandles = ([time, open, high, low], [, , laterHigh, laterLow, close]) => [
   time,
   open,
@@ -138,7 +138,7 @@ function drawFrame(svg, values, isPercent) {
   return { x, y, width, height };
 }
 
-/** @param {Element} area @param {Candle[]} candles @param {number} intervalMs @param {Frame} frame */
+/** @param {Element} area @param {CandleRow[]} candles @param {number} intervalMs @param {Frame} frame */
 function drawCandles(area, candles, intervalMs, { x, y }) {
   const half = Math.min((x(intervalMs) - x(0)) * 0.35, 8);
   const paths = { wick: '', rising: '', falling: '' };
