@@ -34,8 +34,7 @@ def test_the_second_terminal_finds_the_program_that_was_built(terminal):
 
 
 def test_ccxt_gets_a_price_at_its_default_url(terminal):
-    with terminal.serve(SERVE):
-        assert float(terminal.run(EXEC)) > 0
+    assert float(terminal.run(EXEC)) > 0
 
 
 def test_the_websocket_bot_prints_its_execution_reports(terminal):
