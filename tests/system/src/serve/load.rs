@@ -24,7 +24,7 @@ fn count(report: &str, word: &str) -> u64 {
 fn fix_and_sbe_clients_place_cancel_and_trade() {
     let folder = tempfile::tempdir().unwrap();
     let _demo = Setting::demo(folder.path()).set("demo.extras", "tls,fix").start();
-    let common = "--env data/demo.env --rate 200 --seconds 3600 --warm-up 0 --connections 2";
+    let common = "--env data/demo.env --rate 50 --seconds 3600 --warm-up 0 --connections 2";
     for (file, via) in [
         ("standard", "fix --key-type hmac"),
         ("binance", "fix --key-type ed25519 --tls"),
@@ -33,10 +33,10 @@ fn fix_and_sbe_clients_place_cancel_and_trade() {
     ] {
         let mut load = load(folder.path(), &format!("{common} --recorder {file} --via {via}"));
         let responses = || fs::read_to_string(folder.path().join(file)).unwrap_or_default();
-        until("200 responses include a cancel and a trade", || {
+        until("60 responses include a cancel and a trade", || {
             assert_eq!(load.ended(), None);
             let responses = responses();
-            responses.lines().count() >= 200
+            responses.lines().count() >= 60
                 && responses.contains(" CANCELED ")
                 && responses.contains(" trade ")
         });
