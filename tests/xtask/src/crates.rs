@@ -73,7 +73,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("clients/bot-runner", "bot-runner", "protocol platform cli-support sdk").system_tests("serve::backtest").suites("unmodified_bots certify"),
     row("clients/certify", "certify", "protocol platform cli-support methods fix sbe sdk html-page bot-runner").system_tests("manual").suites("certify"),
     row("clients/backtest", "backtest", "protocol platform cli-support marketdata feed mirror recordings gateway-core pnl html-page bot-runner").system_tests("serve::backtest").suites("backtest"),
-    row("tools/drill", "drill", ANY_ABOVE).system_tests("serve::nodes serve::own_cluster").suites("guides"),
+    row("tools/drill", "drill", ANY_ABOVE).system_tests("serve::nodes serve::own_cluster").suites("drills"),
     row("app/node-link", "node-link", "protocol status store bus node gateway-core").system_tests("serve::cluster serve::orders serve::processes::gateways"),
     row("app/manual", "manual", "").system_tests("manual"),
     row("app/config", "config", ANY_ABOVE).system_tests("manual serve::decisions serve::demo_account serve::modes"),

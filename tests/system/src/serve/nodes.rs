@@ -21,36 +21,6 @@ fn outcry(folder: &Path, arguments: &[&str]) -> Command {
 }
 
 #[test]
-fn killed_nodes_lose_nothing_and_a_drill_leaves_nothing_behind() {
-    let folder = tempfile::tempdir().unwrap();
-    let report = folder.path().join("report.json");
-    let report = report.to_str().unwrap();
-    let faults = ["--fault", "kill", "--fault", "transfer", "--runs", "3", "--load", "500"];
-    let drill = ["drill", "failover", "--report", report];
-    let ended = outcry(folder.path(), &[&drill[..], &faults].concat()).output().unwrap();
-    let said = String::from_utf8_lossy(&ended.stderr);
-    let table = String::from_utf8_lossy(&ended.stdout);
-    assert!(ended.status.success() && table.contains("passed"), "{table}{said}");
-    let text = fs::read_to_string(report).unwrap();
-    let report: Value = serde_json::from_str(&text).unwrap();
-    assert_eq!(report["isPassed"], true, "{text}");
-    let faults = report["faults"].as_array().unwrap();
-    assert_eq!(faults.len(), 2, "{text}");
-    for fault in faults {
-        // Each of these runs causes one leader change.
-        assert!(fault["runs"] == 3 && fault["elections"].as_u64() >= Some(3), "{text}");
-        assert!(fault["orders"].as_u64() > Some(3) && fault["lost"] == 0, "{text}");
-    }
-    // At this load the drill waits for 200 orders before each fault.
-    assert!(report["orders"].as_u64() > Some(1_000), "{text}");
-    assert_feed_was_checked(&report);
-    assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
-    assert_eq!(result_of(&report, "futures"), Some("passed"), "{report}");
-    let left = fs::read_dir(folder.path()).unwrap().count();
-    assert_eq!(left, 1, "more than the report is left");
-}
-
-#[test]
 fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
     let folder = tempfile::tempdir().unwrap();
     let report = folder.path().join("report.json");
@@ -65,59 +35,26 @@ fn a_standby_takes_over_from_a_cluster_and_gives_it_back_under_load() {
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1, "more than the report is left");
 }
 
-/// Runs one fault once, and requires that the drill passes. Returns the fault's part of the report.
-#[track_caller]
-fn passed_drill(fault: &str) -> Value {
-    report_of_passed_drill(fault)["faults"][0].take()
-}
-
-#[track_caller]
-fn report_of_passed_drill(fault: &str) -> Value {
-    let folder = tempfile::tempdir().unwrap();
-    let report = folder.path().join("report.json");
-    let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
-    let ended = drill.args(["--fault", fault, "--report"]).arg(&report).output().unwrap();
-    let said = String::from_utf8_lossy(&ended.stderr);
-    assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
-    let report = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
-    assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
-    report
-}
-
 /// The result of one of the report's other checks.
 fn result_of<'a>(report: &'a Value, check: &str) -> Option<&'a str> {
     report["checks"].as_array()?.iter().find(|it| it["name"] == check)?["result"].as_str()
 }
 
-#[track_caller]
-fn assert_feed_was_checked(report: &Value) {
-    let joined = itch::receiver::join("239.255.78.1:0".parse().unwrap(), [127, 0, 0, 1].into());
-    let expected = if joined.is_ok() { "passed" } else { "left out" };
-    assert_eq!(result_of(report, "ITCH feed"), Some(expected), "{report}");
-}
-
-#[test]
-fn encryption_is_switched_on_one_node_at_a_time_and_no_order_is_lost() {
-    let report = report_of_passed_drill("encryption");
-    assert_eq!(result_of(&report, "encrypted links"), Some("passed"), "{report}");
-    assert_feed_was_checked(&report);
-    assert!(report["faults"][0]["orders"].as_u64() > Some(0), "{report}");
-}
-
-#[test]
-fn a_leader_that_loses_its_disk_or_its_links_loses_no_order() {
-    for fault in ["wiped-disk", "long-partition"] {
-        let row = passed_drill(fault);
-        assert!(row["elections"].as_u64() >= Some(1) && row["orders"].as_u64() > Some(0), "{row}");
-    }
-}
-
+/// The acceptance suite `drills` has the other faults. Its static program cannot load libfaketime.
 #[test]
 fn a_leaders_wrong_clock_does_not_move_log_time() {
     if platform::faketime::find_library().unwrap().is_none() {
         return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
     }
-    assert_eq!(passed_drill("clock")["fault"], "wrong clock");
+    let folder = tempfile::tempdir().unwrap();
+    let report = folder.path().join("report.json");
+    let mut drill = outcry(folder.path(), &["drill", "failover", "--runs", "1", "--load", "100"]);
+    let ended = drill.args(["--fault", "clock", "--report"]).arg(&report).output().unwrap();
+    let said = String::from_utf8_lossy(&ended.stderr);
+    assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
+    let report: Value = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
+    assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
+    assert_eq!(report["faults"][0]["fault"], "wrong clock");
 }
 
 /// A demo that ends with the test.
