@@ -153,7 +153,8 @@ fn trade(seed: u64, trader: &mut impl Trader) -> Vec<Intent> {
 
 #[test]
 fn no_bot_crosses_itself_or_leaves_tick_step_and_min_notional() {
-    for seed in 0..20 {
+    let seeds = if test_support::is_soak() { 20 } else { 5 };
+    for seed in 0..seeds {
         println!("seed {seed}");
         let maker = trade(seed, &mut maker(seed));
         let noise = trade(seed, &mut Noise::new(seed));

@@ -7,11 +7,12 @@ file must run after test_asyncapi.py, as it does by its name.
 from pathlib import Path
 
 from support.commands import client_environment, run
+from support.soak import IS_SOAK
 
 CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
 # Random requests for each operation. The phase `coverage` would try the limits of each parameter too, and
 # takes minutes.
-EXAMPLES = 5
+EXAMPLES = 20 if IS_SOAK else 2
 
 
 def test_the_status_content_type_and_body_of_every_response_are_described(env, tmp_path):

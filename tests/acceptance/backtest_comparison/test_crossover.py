@@ -20,6 +20,7 @@ from urllib.parse import urlencode, urlsplit
 import backtesting
 import pandas
 from outcry.testing import Exchange, Server
+from support.soak import IS_SOAK
 
 FAST, SLOW = 10, 20
 QUANTITY = 100
@@ -204,8 +205,11 @@ def test_every_kind_of_fill_agrees_with_backtesting_py(binary, tmp_path, monkeyp
     markets = [
         *(made_up(tmp_path, seed) for seed in (1, 2, 3)),
         Market("GOOG, daily", SAMPLES / "GOOG.csv", "GOOG/USD", "1d", Decimal("0.01"), Decimal("0.03")),
-        Market("EURUSD, hourly", SAMPLES / "EURUSD.csv", "EUR/USD", "1h", Decimal("0.00001"), Decimal("0.002")),
     ]
+    if IS_SOAK:
+        markets.append(
+            Market("EURUSD, hourly", SAMPLES / "EURUSD.csv", "EUR/USD", "1h", Decimal("0.00001"), Decimal("0.002"))
+        )
     kinds = sum((compare(it) for it in markets), Counter())
     for kind, reason in REASONS.items():
         equal, different = kinds[kind, False], kinds[kind, True]

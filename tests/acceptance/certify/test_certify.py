@@ -51,7 +51,7 @@ FUTURES_DEFECTS = {
         it: (DEFECTS[it], it) for it in ["twice", "blind", "orphan", "ghost", "storm", "deaf", "stale", "stuck", "exit"]
     },
 }
-FEW_FUTURES_SCENARIOS = "stop-gap,liquidation,funding-spike,reduce-only,listen-key-expired,removed-fields"
+FEW_FUTURES_SCENARIOS = "stop-gap,liquidation,listen-key-expired"
 # PROTOCOL_BOT never sells, reads no diff depth stream, and has prices that fit every filter.
 WITHOUT_EFFECT = "depth-gap,filter-change,thin-book,fee-in-base"
 # For each of its protocols: a few scenarios, and those that cannot be tried with it.
@@ -60,7 +60,7 @@ PROTOCOLS = {
     "binance": ("timeout-filled", "report-first sequence-gap"),
     "sbe": ("timeout-filled", "sequence-gap"),
 }
-FEW_PROTOCOLS = ["standard", "sbe"]
+FEW_PROTOCOLS = ["standard"]
 PROTOCOL_DEFECTS = [("standard", "resend", "sequence-gap")] + [
     (protocol, *defect)
     for protocol in PROTOCOLS

@@ -22,9 +22,8 @@ def test_an_hourly_bot_meets_the_faults_with_its_entry_and_its_exit(certify, sig
     assert {it["kind"]: it["verdict"] for it in scenarios[1]["kinds"]} == {"entry": "passed", "exit": "passed"}
 
 
-@pytest.mark.parametrize(
-    ("mistake", "scenario"), [pytest.param("resends", "timeout-filled", marks=SOAK), ("ignores-the-fee", "fee-in-base")]
-)
+@SOAK
+@pytest.mark.parametrize(("mistake", "scenario"), [("resends", "timeout-filled"), ("ignores-the-fee", "fee-in-base")])
 def test_a_mistake_of_an_hourly_bot_is_found(certify, mistake, scenario):
     scenarios = certify("--only", scenario, *RARE, "change", "3600", mistake, status=1)
     assert verdicts(scenarios) == {"calm": "passed", scenario: "failed"}

@@ -30,7 +30,10 @@ def row_of(update):
 
 
 @pytest.mark.parametrize("extension", ["csv", "parquet"])
-@pytest.mark.parametrize("name", [SPOT, USDM, BITGET, "binance-cryptofeed/binance_spot_20210405.all.gz"])
+@pytest.mark.parametrize(
+    "name",
+    [SPOT, pytest.param(USDM, marks=pytest.mark.soak), BITGET, "binance-cryptofeed/binance_spot_20210405.all.gz"],
+)
 def test_a_file_has_a_row_for_each_update(binary, tmp_path, name, extension):
     out, found = tmp_path / f"obi.{extension}", defaultdict(list)
     run(binary, "feed", "replay", recording(name), "--out", out, "--depth", NAMED)
@@ -49,7 +52,7 @@ def test_a_file_has_a_row_for_each_update(binary, tmp_path, name, extension):
     ("name", "book", "options", "is_shared"),
     [
         (SPOT, "binance:BTCUSDT", [], True),
-        (USDM, "binance-usdm:BTCUSDT", ["--futures", "--funding-rate=0"], False),
+        pytest.param(USDM, "binance-usdm:BTCUSDT", ["--futures", "--funding-rate=0"], False, marks=pytest.mark.soak),
         (BITGET, "bitget:VVSUSDT", [], False),
     ],
 )

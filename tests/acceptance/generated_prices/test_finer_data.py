@@ -15,8 +15,8 @@ from support.soak import IS_SOAK
 
 HOURS, MOVES = 480, 60
 STANDARD_ERRORS_MAX = 3
-# One each for stops, marks and related symbols. A long run tries all strategies.
-FEW_STRATEGIES = [bracket, basis, pairs]
+# A long run tries all strategies.
+FEW_STRATEGIES = [bracket]
 
 
 @pytest.fixture(scope="module")

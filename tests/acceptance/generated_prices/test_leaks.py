@@ -6,8 +6,10 @@ import numpy as np
 import pytest
 from support.lockstep import futures_backtest
 from markets import HOUR, START, candles, marks_of, walks, write
+from support.soak import IS_SOAK
 
-HOURS, MOVES = 3_200, 300
+HOURS = 3_200 if IS_SOAK else 800
+MOVES = 300
 # Each symbol with the hours of its mark candles.
 SYMBOLS = {"BTCUSDT": 1, "ETHUSDT": 8}
 # The chance that any coefficient is significant by accident.

@@ -9,7 +9,7 @@ from support.lockstep import Rejected, backtest, futures_backtest
 from markets import HOUR, MINUTE, START, candles, walks, write
 from support.soak import IS_SOAK
 
-SEEDS = range(12 if IS_SOAK else 2)
+SEEDS = range(12 if IS_SOAK else 1)
 SYMBOL, OTHER = "ETHUSDT", "ADAUSDT"
 FIRST, LAST = 60, 100
 FROM, TO = ("--from", str(START + FIRST * HOUR)), ("--to", str(START + LAST * HOUR))

@@ -23,6 +23,13 @@ export const SIZES = {
   phone: { width: 390, height: 844 },
 };
 
+/** Each size and each theme. A long run has all four combinations. */
+export const LOOKS = [
+  ['desktop', 'dark'],
+  ['phone', 'light'],
+];
+if (process.env.OUTCRY_SOAK) LOOKS.push(['desktop', 'light'], ['phone', 'dark']);
+
 const pictures = process.env.OUTCRY_PAGE_PICTURES;
 const axe = fs.readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const chrome = (process.env.PATH ?? '')

@@ -3,7 +3,7 @@
 //     node reports.js SINGLE COMPARISON     the HTML files of one run and of a comparison, both with a test date
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
-import { browse, has, isSilent, picture, text } from './browser.js';
+import { LOOKS, browse, has, isSilent, picture, text } from './browser.js';
 
 const [single, comparison] = process.argv.slice(2).map((file) => pathToFileURL(file).href);
 
@@ -39,10 +39,7 @@ async function checkComparison(page) {
   assert.ok(!isCut, 'the table of results must be scrolled sideways');
 }
 
-for (const [size, theme] of [
-  ['desktop', 'dark'],
-  ['phone', 'light'],
-]) {
+for (const [size, theme] of LOOKS) {
   const page = await browse(size, theme);
   await open(page, single, `backtest-${size}-${theme}`);
   await checkZoom(page);

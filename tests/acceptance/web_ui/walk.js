@@ -7,6 +7,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { checkAccount, checkPhoneOrders } from './account.js';
 import {
+  LOOKS,
   SIZES,
   browse,
   drawn,
@@ -275,12 +276,7 @@ async function checkPhoneVenues(page) {
 
 /** Checks every view in both themes, at desktop and phone size. */
 async function checkViews(exchange) {
-  for (const [size, theme] of [
-    ['desktop', 'dark'],
-    ['desktop', 'light'],
-    ['phone', 'dark'],
-    ['phone', 'light'],
-  ]) {
+  for (const [size, theme] of LOOKS) {
     const page = await browse(size, theme);
     await page.goto(exchange.link);
     await has(page, '.bid', /\d/);

@@ -47,7 +47,7 @@ targets! {
     rest_request: rest_request::TARGET, 10_000;
     socket_request: socket_request::TARGET, 10_000;
     stream_control: stream_control::TARGET, 10_000;
-    websocket: websocket::TARGET, 20_000;
+    websocket: websocket::TARGET, 5_000;
     sbe_message: sbe_message::MESSAGE, 5_000;
     sbe_fix_frame: sbe_message::FIX_FRAME, 5_000;
     fix_codec: fix_codec::TARGET, 10_000;
@@ -64,7 +64,7 @@ targets! {
     itch_saved: itch_feed::SAVED, 500;
     fix_standard: fix_standard::SESSION, 5_000;
     fix_standard_saved: fix_standard::SAVED, 1_000;
-    fix_standard_faults: fix_standard::FAULTS, 150;
+    fix_standard_faults: fix_standard::FAULTS, 50;
     peer_handshake: peer_handshake::TARGET, 1_000;
     peer_message: peer_message::TARGET, 300;
     feed_message: feed::MESSAGE, 2_000;

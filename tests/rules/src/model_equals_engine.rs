@@ -113,8 +113,8 @@ mod random_markets {
 
     #[test]
     fn give_equal_events() {
-        // A million commands.
-        for seed in 0..100 {
+        // The test `soak` runs far more commands.
+        for seed in 0..30 {
             check(seed, shape(seed), 10_000);
         }
     }

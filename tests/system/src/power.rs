@@ -242,7 +242,7 @@ fn cut_often(durability: Durability, cuts: u64, lie: bool) -> Vec<Loss> {
 
 /// The number of cuts for each durability.
 fn cuts() -> u64 {
-    if test_support::is_soak() { 2_000 } else { 200 }
+    if test_support::is_soak() { 2_000 } else { 70 }
 }
 
 #[test]

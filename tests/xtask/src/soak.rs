@@ -3,7 +3,7 @@
 
 use crate::cargo::{call, cargo, output, target_folder};
 use crate::soak_cluster;
-use crate::testing::Selection;
+use crate::testing::{Selection, cargo_test};
 use anyhow::{Context, Result, ensure};
 use std::env;
 use std::path::Path;
@@ -37,13 +37,15 @@ const MIRROR: LongRun =
     system("serve::markets::live::an_exchange_mirrors", "OUTCRY_MIRROR_SECONDS", 60);
 const REPORT_KILLS: LongRun = system("serve::report::killed", "OUTCRY_CRASH_REPORT_RUNS", 200);
 const FANOUT_KILLS: LongRun = system("serve::fanout", "OUTCRY_SOAK_FANOUT", 100);
-/// These take more cases with `OUTCRY_SOAK`.
-const ALL_CASES: [LongRun; 3] = [
-    system("power::", "OUTCRY_SOAK", 1),
-    system("explain::random", "OUTCRY_SOAK", 1),
-    system("mirror::recordings", "OUTCRY_SOAK", 1),
+const SUITES_WITH_MORE_CASES: [&str; 7] = [
+    "api_descriptions",
+    "backtest_comparison",
+    "feed",
+    "generated_prices",
+    "portable",
+    "unmodified_bots",
+    "web_ui",
 ];
-const SUITES_WITH_MORE_CASES: [&str; 3] = ["generated_prices", "portable", "unmodified_bots"];
 const RAFT: Selection = Selection { package: "replication", filter: "no_response_is_lost" };
 const RAFT_SEEDS: u64 = 5_000;
 /// A shorter run of the book tests compares too little, and would fail.
@@ -66,14 +68,20 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
     for run in [DEPTH, FEED, MIRROR] {
         run.run_with(root, scaled(run.default_count).max(SECONDS_MIN), seed)?;
     }
-    for run in ALL_CASES {
-        run.run_with(root, run.default_count, seed)?;
-    }
+    all_cases(root, seed)?;
     suites(root)?;
     let program = target_folder(root).join("release/outcry");
     soak_cluster::run(root, "neighbours", &["--program", &program.to_string_lossy()])?;
     certify(root, Some(scaled(CERTIFY_RUNS)))?;
     fuzz(root, scaled(FUZZ_SECONDS), seed)
+}
+
+/// Runs all Rust tests. Those that CI shortens then take all of their cases.
+fn all_cases(root: &Path, seed: u64) -> Result<()> {
+    println!("── all tests: OUTCRY_SOAK=1 OUTCRY_SEED={seed}");
+    let mut tests = cargo_test(root)?;
+    tests.args(["--workspace", "--no-fail-fast"]);
+    call(tests.env("OUTCRY_SOAK", "1").env("OUTCRY_SEED", seed.to_string()))
 }
 
 /// Runs all scenarios and all bots with a defect, on a release build.

@@ -68,7 +68,7 @@ pub(crate) fn path_with_tools() -> Result<OsString> {
     Ok(env::join_paths(env::split_paths(&path).chain(installed))?)
 }
 
-fn cargo_test(root: &Path) -> Result<Command> {
+pub(crate) fn cargo_test(root: &Path) -> Result<Command> {
     let mut command = cargo(root);
     set_variables(command.arg("test"))?;
     Ok(command)

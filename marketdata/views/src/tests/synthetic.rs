@@ -60,7 +60,8 @@ fn trade_on(market: &mut Market) -> Stamp {
 
 #[test]
 fn every_interval_up_to_a_day_has_a_thousand_candles_that_end_at_the_last_price() {
-    for seed in 0..4 {
+    let seeds = if test_support::is_soak() { 4 } else { 1 };
+    for seed in 0..seeds {
         let market = with_history(seed);
         assert_eq!(views(&market).ticker_price(), Some(LAST));
         assert_eq!(views(&market).last_price(), None);
@@ -87,9 +88,11 @@ fn short_candles_add_up_to_long_ones_in_every_time_zone_and_across_the_first_tra
     let mut market = with_history(7);
     let now = trade_on(&mut market);
     let interval = |name| Interval::parse(name).unwrap();
+    let count = if test_support::is_soak() { 7 } else { 2 };
     for (long, short) in [("1m", "1s"), ("1h", "1m"), ("1d", "15m"), ("1w", "5m"), ("1M", "15m")] {
         for offset in OFFSETS {
-            for candle in newest(&market, interval(long), now, offset).into_iter().rev().take(7) {
+            for candle in newest(&market, interval(long), now, offset).into_iter().rev().take(count)
+            {
                 let span = (candle.open_stamp, candle.close_stamp);
                 let sum = merged(&market, interval(short), span, now);
                 assert_near(sum.quote, candle.quote);

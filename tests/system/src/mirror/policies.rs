@@ -165,7 +165,8 @@ pub(super) fn random_steps(seed: u64) -> Vec<MarketUpdate> {
 
 #[test]
 fn every_policy_does_what_the_model_does_and_none_does_what_another_does() {
-    let markets: Vec<_> = (0..8).map(|seed| (seed, random_steps(seed))).collect();
+    let seeds = if test_support::is_soak() { 8 } else { 4 };
+    let markets: Vec<_> = (0..seeds).map(|seed| (seed, random_steps(seed))).collect();
     let mut outcomes = BTreeMap::new();
     for policy in policies() {
         let run = |(seed, steps): &(u64, Vec<MarketUpdate>)| {

@@ -87,7 +87,9 @@ impl Sink for Books {
 
 #[test]
 fn the_mirrored_book_is_the_feeds_after_every_update() {
-    for (paths, listings, steps) in BY_LEVEL.into_iter().filter_map(open) {
+    // The first two have the deepest books, and take the longest.
+    let left_out = if test_support::is_soak() { 0 } else { 2 };
+    for (paths, listings, steps) in BY_LEVEL.into_iter().skip(left_out).filter_map(open) {
         let (mut books, mut player) = (Books(Vec::new()), Player::new(SessionOptions::replay()));
         let mut recordings = Recordings::open(&paths, None).unwrap();
         while let Some(recorded) = recordings.read_next().unwrap() {
@@ -171,8 +173,9 @@ fn level_by_level_the_trades_are_the_sources() {
 #[test]
 fn local_orders_in_real_markets_are_filled_as_the_model_says() {
     for (_, listings, steps) in [BY_LEVEL[0], BY_ORDER[0].1].into_iter().filter_map(open) {
-        let (steps, grid): (Vec<MarketUpdate>, _) =
-            (steps.take(1_500).collect(), (listings[0].tick, listings[0].lot));
+        let length = if test_support::is_soak() { 1_500 } else { 500 };
+        let steps = Vec::from_iter(steps.take(length));
+        let grid = (listings[0].tick, listings[0].lot);
         for (policy, seed) in policies().into_iter().zip(0..) {
             assert!(compare(MirrorPolicy { depth: 5, ..policy }, grid, &steps, seed) > 0);
         }

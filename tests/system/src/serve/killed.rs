@@ -21,7 +21,7 @@ use super::socket::{ReadResult, Socket};
 
 /// `cargo xtask crash --serve` sets more runs.
 const RUNS: &str = "OUTCRY_SERVE_CRASH_RUNS";
-const RUNS_IN_SUITE: u64 = 20;
+const RUNS_IN_SUITE: u64 = 6;
 /// Kills on one folder before a new one is used, because only a limited number of closed orders is kept.
 const RUNS_PER_FOLDER: u64 = 20;
 /// The responses that a run waits for, however slow the machine is.

@@ -20,7 +20,7 @@ use crate::serve::socket::{ReadResult, Socket};
 
 /// How often each process is killed. `cargo xtask crash --processes` sets more.
 const RUNS: &str = "OUTCRY_PROCESSES_CRASH_RUNS";
-const RUNS_IN_SUITE: u64 = 12;
+const RUNS_IN_SUITE: u64 = 6;
 const RUNS_PER_FOLDER: u64 = 10;
 /// The longest time between two kills, and the longest uptime of a process that is killed while it starts.
 const UPTIME_MS_MAX: u64 = 150;

@@ -143,7 +143,10 @@ fn check_orders(
 fn lobsters_updates_lead_from_row_to_row_and_no_trade_moves_an_order() {
     let pair =
         ["message", "orderbook"].map(|it| format!("AAPL_2012-06-21_first999_{it}_10.csv.gz"));
-    for names in [&[&*pair[0], &pair[1]][..], &["LOBSTER_SampleFile_AMZN_2012-06-21_5.zip"]] {
+    let first_rows = [&*pair[0], &pair[1]];
+    let whole_day = ["LOBSTER_SampleFile_AMZN_2012-06-21_5.zip"];
+    let count = if test_support::is_soak() { 2 } else { 1 };
+    for names in [&first_rows[..], &whole_day].into_iter().take(count) {
         let Some(paths) = files("lobster-nasdaq", names) else { continue };
         let (_, mut rows) = lines::pair(&paths[0], paths.get(1).map(PathBuf::as_path)).unwrap();
         let mut before = Book::default().levels;
