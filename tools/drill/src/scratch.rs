@@ -17,16 +17,15 @@ pub(super) struct Scratch {
 
 impl Scratch {
     pub(super) fn new() -> Result<Scratch> {
-        let name = format!("outcry-drill-{}", std::process::id());
-        let path = std::env::temp_dir().join(&name);
+        // The name is random, because each container gives a drill the same process id.
+        let folder = tempfile::Builder::new().prefix("outcry-drill-").tempdir();
+        let path = folder.context("cannot make a folder; TMPDIR names another place")?.keep();
+        let name = path.file_name().unwrap_or_default();
         let shared = match platform::shared_memory() {
-            memory if memory.is_dir() && !platform::is_portable() => memory.join(&name),
+            memory if memory.is_dir() && !platform::is_portable() => memory.join(name),
             _ => path.join("shared"),
         };
-        for folder in [&path, &shared] {
-            fs::create_dir_all(folder)
-                .with_context(|| format!("cannot make {}", folder.display()))?;
-        }
+        fs::create_dir_all(&shared).with_context(|| format!("cannot make {}", shared.display()))?;
         Ok(Scratch { path, shared, is_kept: false })
     }
 
