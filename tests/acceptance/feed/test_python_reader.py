@@ -77,7 +77,7 @@ def test_a_timeout_in_asyncio_loses_no_update(venue, data):
 def test_an_error_is_one_line_with_the_next_step(data, tmp_path):
     for name, options, step in [
         ("kraken:BTCUSDT", {}, "binance"),
-        ("binance:NONE", {}, "--feed"),
+        ("binance:NONE", {}, "--feed|feed.sources"),
         ("BTCUSDT", {}, "VENUE:SYMBOL"),
         (BOOK, {"depth": 1001}, "feed.levels_max"),
         (BOOK, {"depth": "deep"}, "number of levels"),
