@@ -34,7 +34,7 @@ def test_the_second_terminal_finds_the_program_that_was_built(terminal):
 
 
 def test_ccxt_gets_a_price_at_its_default_url(terminal):
-    assert float(terminal.run(EXEC)) > 0
+    assert float(terminal.run(EXEC).splitlines()[-1]) > 0
 
 
 def test_the_websocket_bot_prints_its_execution_reports(terminal):
@@ -50,7 +50,7 @@ def test_the_failover_drill_passes(terminal):
 def test_the_subscription_has_the_imbalance_of_both_venues(binary, terminal, tmp_path):
     received = tmp_path / "received.txt"
     received.touch()
-    subscribe = ["sh", "-ec", f"{SECOND_TERMINAL}exec {SUBSCRIBE.strip()} >{received}"]
+    subscribe = ["sh", "-ec", f"exec {SUBSCRIBE.strip()} >{received}"]
 
     def synced_venues():
         return set(re.findall(r'"v":"(\w+)".*"st":"synced".*}}\n', received.read_text()))
@@ -58,8 +58,10 @@ def test_the_subscription_has_the_imbalance_of_both_venues(binary, terminal, tmp
     with (
         demo(binary, tmp_path / "source") as source,
         mock_venue() as bitget,
-        terminal.serve(SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget.urls),
-        background(subscribe, cwd=terminal.folder, env=terminal.env),
+        terminal.serve(
+            SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget.urls
+        ) as exchange,
+        background(subscribe, cwd=terminal.folder, env=terminal.env | exchange.env),
     ):
         until(lambda: synced_venues() == {"binance", "bitget"}, "the books of both venues")
     assert_printed(block(PAGE, "text", "subscription"), received.read_text())
