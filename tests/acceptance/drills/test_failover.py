@@ -4,7 +4,9 @@ import json
 import socket
 
 from support.commands import client_environment, run
+from support.soak import IS_SOAK
 
+RUNS = 3 if IS_SOAK else 1
 LEADER_FAULTS = ["kill", "transfer", "wiped-disk", "long-partition"]
 
 
@@ -20,7 +22,7 @@ def can_join_multicast():
 
 def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp_path):
     faults = [f"--fault={name}" for name in [*LEADER_FAULTS, "encryption"]]
-    drill = [binary, "drill", "failover", "--runs=1", "--load=500", "--report=report.json", *faults]
+    drill = [binary, "drill", "failover", f"--runs={RUNS}", "--load=500", "--report=report.json", *faults]
     assert "\npassed: " in run(*drill, cwd=tmp_path, env=client_environment() | {"TMPDIR": str(tmp_path)})
     assert [file.name for file in tmp_path.iterdir()] == ["report.json"]
 
@@ -30,10 +32,11 @@ def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp
     assert report["orders"] > 200 * len(faults)
     assert len(report["faults"]) == len(faults)
     for fault in report["faults"]:
+        assert fault["runs"] == RUNS
         assert fault["orders"] > 0
         assert fault["lost"] == 0
     for fault in report["faults"][: len(LEADER_FAULTS)]:
-        assert fault["elections"] >= 1
+        assert fault["elections"] >= RUNS
 
     results = {check["name"]: check["result"] for check in report["checks"]}
     assert results["ITCH feed"] == ("passed" if can_join_multicast() else "left out")

@@ -37,9 +37,10 @@ const MIRROR: LongRun =
     system("serve::markets::live::an_exchange_mirrors", "OUTCRY_MIRROR_SECONDS", 60);
 const REPORT_KILLS: LongRun = system("serve::report::killed", "OUTCRY_CRASH_REPORT_RUNS", 200);
 const FANOUT_KILLS: LongRun = system("serve::fanout", "OUTCRY_SOAK_FANOUT", 100);
-const SUITES_WITH_MORE_CASES: [&str; 7] = [
+const SUITES_WITH_MORE_CASES: [&str; 8] = [
     "api_descriptions",
     "backtest_comparison",
+    "drills",
     "feed",
     "generated_prices",
     "portable",
