@@ -367,6 +367,9 @@ impl Cluster {
                 {
                     self.check_commit(&message)?;
                     self.check_history(&message)?;
+                    if message.msg_type == MessageType::MsgHeartbeat {
+                        self.report_snapshot(&message)?;
+                    }
                     if message.msg_type == MessageType::MsgAppend
                         && message.term >= self.raw.raft.term
                         && !std::mem::replace(

@@ -242,8 +242,7 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
     Ok(())
 }
 
-/// Adopts the other node's history. What this node had acknowledged is deleted with its log, so it rejoins
-/// under a new member id.
+/// Adopts the other node's history. A node of another history rejoins under a new member id.
 fn adopt_history(shared: &Shared, theirs: &HardStateFacts) -> Result<()> {
     let (storage, directory) = (shared.storage.as_ref(), &shared.data_dir.durable);
     storage.create_directory(directory)?;
@@ -252,6 +251,11 @@ fn adopt_history(shared: &Shared, theirs: &HardStateFacts) -> Result<()> {
         true => HardStateFile::open(storage, directory, shared.identity)?,
         false => HardStateFile::create(storage, directory, &fresh)?,
     };
+    // The snapshot ends after this node's log, so it has every committed frame that the node has acknowledged. The
+    // node therefore keeps its vote, which the majority may need.
+    if hard_state.facts().history == theirs.history {
+        return Ok(());
+    }
     let facts = HardStateFacts {
         boot_id: 0,
         is_durable: false,

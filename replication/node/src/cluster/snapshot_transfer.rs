@@ -38,6 +38,9 @@ const QUEUE_CAPACITY: usize = 8;
 /// How long to wait for a new snapshot and its history. The requesting node retries meanwhile.
 const NEW_SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(20);
 const NEW_SNAPSHOT_POLL: Duration = Duration::from_millis(100);
+/// Loading a large snapshot takes longer than the retry delay. For this long afterwards, a repeated request gets the
+/// loaded one. Otherwise each retry would start another load.
+const REUSE_TIME: Duration = Duration::from_secs(3);
 /// The snapshot is dropped from memory after this long without a request.
 const CACHE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -158,6 +161,7 @@ fn run(
 ) {
     // This node's number for the loaded snapshot, and its bytes.
     let (mut number, mut state) = (0, Vec::new());
+    let mut loaded_at = Instant::now();
     loop {
         let (from, snapshot, offset, first_index) = match requests.recv_timeout(CACHE_TIMEOUT) {
             Ok(request) => request,
@@ -168,12 +172,13 @@ fn run(
             Err(RecvTimeoutError::Disconnected) => return,
         };
         let is_other = state.is_empty() || snapshot != number;
-        if is_other {
+        if state.is_empty() || is_other && loaded_at.elapsed() > REUSE_TIME {
             number += 1;
             state = source.state(first_index).unwrap_or_else(|error| {
                 warn!("node {} asks for a snapshot: {error:#}", from.0);
                 Vec::new()
             });
+            loaded_at = Instant::now();
         }
         let response = encode_part(number, if is_other { 0 } else { offset }, &state);
         if responses.send((from, response)).is_err() {

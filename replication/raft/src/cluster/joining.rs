@@ -374,6 +374,29 @@ impl Cluster {
         self.entries()?.log.store_cluster(self.facts)
     }
 
+    /// Tells the leader where a log ends that begins at a received snapshot. The leader may still know the end of the
+    /// earlier log, for which it has no entries, and would then never send any.
+    pub(super) fn report_snapshot(&mut self, heartbeat: &Message) -> Result<(), Error> {
+        let has_appended =
+            self.peers.get(&node_of(heartbeat.from)).is_some_and(|peer| peer.has_appended);
+        if has_appended
+            || heartbeat.term != self.raw.raft.term
+            || heartbeat.commit.saturating_add(1) >= self.entries()?.first_index()
+        {
+            return Ok(());
+        }
+        self.raw.raft.msgs.push(Message {
+            msg_type: MessageType::MsgAppendResponse,
+            from: heartbeat.to,
+            to: heartbeat.from,
+            term: heartbeat.term,
+            index: self.committed.index,
+            commit: self.committed.index,
+            ..Message::default()
+        });
+        Ok(())
+    }
+
     /// Fails if this node has lost frames that it acknowledged to the leader. raft would abort the process.
     pub(crate) fn check_commit(&self, message: &Message) -> Result<(), Error> {
         let raft = &self.raw.raft;

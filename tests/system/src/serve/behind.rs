@@ -15,7 +15,7 @@ use test_support::until;
 use super::api::Trader;
 use super::child::{Server, Setting};
 use super::cluster::{
-    begin, cluster_status, copy_key, is_ready, peer_addresses, setting, start_all, three,
+    begin, cluster_status, copy_key, is_ready, leader, peer_addresses, setting, start_all, three,
 };
 use super::http::Http;
 
@@ -64,12 +64,12 @@ fn outcome(setting: &Setting, end: u64) -> Outcome {
     inspect::replay::replay(&setting.data(), end, true, &mut Vec::new()).unwrap()
 }
 
-#[test]
-fn a_node_whose_part_of_the_log_was_removed_receives_a_snapshot() {
-    let folder = tempfile::tempdir().unwrap();
+/// Nodes 1 and 2 run, and have removed the part of the log that node 3 lacks. Also returns the client order id of an
+/// order in that part.
+fn with_node_3_far_behind(folder: &Path) -> (Vec<Setting>, Vec<Server>, String) {
     let addresses = peer_addresses();
     let small = |node| {
-        let setting = setting(folder.path(), node, &addresses).set("log.segment_bytes", "65536");
+        let setting = setting(folder, node, &addresses).set("log.segment_bytes", "65536");
         setting.set("limits.retention_bytes_max", "65536").set("limits.snapshots_kept", "2")
     };
     let settings: Vec<Setting> = (1..=3).map(small).collect();
@@ -86,7 +86,27 @@ fn a_node_whose_part_of_the_log_was_removed_receives_a_snapshot() {
     );
     // A restart drops the frames that they keep in memory for followers.
     servers.into_iter().for_each(Server::stop);
-    let mut servers = start_all(&settings[..2]);
+    let servers = start_all(&settings[..2]);
+    (settings, servers, filled)
+}
+
+#[test]
+fn two_nodes_trade_although_one_of_them_needs_a_snapshot() {
+    let folder = tempfile::tempdir().unwrap();
+    let (settings, mut servers, filled) = with_node_3_far_behind(folder.path());
+    let killed = leader(&servers[0]);
+    servers.remove(killed).process.kill();
+    let late = settings[2].start();
+    until("the late node has its vote", || is_ready(&late));
+    assert!(late.process.output().contains(TRANSFER_MESSAGE));
+    assert_knows(&late, &filled);
+    fill_an_order(&late);
+}
+
+#[test]
+fn a_node_whose_part_of_the_log_was_removed_receives_a_snapshot() {
+    let folder = tempfile::tempdir().unwrap();
+    let (settings, mut servers, filled) = with_node_3_far_behind(folder.path());
     servers.push(settings[2].start());
     until("the return of one that was away", || servers.iter().all(is_ready));
     assert!(servers[2].process.output().contains(TRANSFER_MESSAGE));
