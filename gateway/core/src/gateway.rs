@@ -5,6 +5,7 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
+use std::time::Duration;
 
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState};
 use parking_lot::{Mutex, MutexGuard};
@@ -156,9 +157,25 @@ impl Gateway {
         if self.options.time == Time::Machine { self.orders(0).link.clock_apart_ms() } else { 0 }
     }
 
-    /// Stops sending commands, and notifies every client that the exchange stops.
+    /// Whether any request that was read still waits for its response. The caller must hold no lock.
+    pub fn has_pending_responses(&self) -> bool {
+        for thread in &self.order_threads {
+            let core = thread.lock();
+            if !core.pending.is_empty() || core.apis.each().any(|api| api.has_pending_responses()) {
+                return true;
+            }
+        }
+        // The view thread builds some responses after their commands have ended, so it is checked last.
+        let Ok(views) = self.current_views() else { return false };
+        self.view_queue.job_count() > 0 || views.apis.each().any(|api| api.has_pending_responses())
+    }
+
+    /// Notifies every client that the exchange stops. Requests that are still pending get "outcome unknown".
     pub fn shut_down(&self) {
         self.shared.begin_draining();
+        for thread in &self.order_threads {
+            thread.lock().time_out(Duration::ZERO);
+        }
         let views = self.current_views().unwrap_or_else(|_| self.views());
         let now = views.now();
         views.apis.each().for_each(|mut api| api.shut_down(now));
@@ -220,12 +237,13 @@ pub struct OrderGuard<'a> {
 
 impl OrderGuard<'_> {
     /// Whether a connection must wait before its next request: for responses, for a query, or for the views to catch
-    /// up. Its outbox wakes it afterwards.
+    /// up. Its outbox wakes it afterwards. During a stop no further request is read.
     #[inline]
     pub fn must_pause(&self, outbox: &Arc<Outbox>) -> bool {
         let has_too_many_pending = self.pending.len() >= self.state.shared.options.in_flight_max
             && outbox.pending_count() >= PENDING_PER_CONNECTION;
         has_too_many_pending
+            || self.state.shared.is_draining()
             || outbox.is_reading_paused()
             || self.hold_back(|| ReadPause::of(outbox))
     }

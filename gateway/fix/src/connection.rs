@@ -35,8 +35,6 @@ use crate::session::{Client, Session};
 use crate::translation::order_params;
 use crate::{Role, dialect, session_log};
 
-/// The maximum number of reads while waiting for a client to close, in case it keeps sending.
-const CLOSE_READS_MAX: usize = 64;
 /// The timer of a connection that has no deadline.
 const LONG_WAIT: Duration = Duration::from_secs(3_600);
 
@@ -174,8 +172,10 @@ impl<'a> Task<'a> {
             self.take_output(true);
         }
         self.interceptor.take().into_iter().for_each(|it| it.closed(reason.is_some()));
-        if reason.is_some() {
-            let _ = timeout(CLOSE_TIMEOUT, self.flush_and_close()).await;
+        if let Some(reason) = reason {
+            let reason =
+                if self.gateway.shared.is_draining() { Close::ShuttingDown } else { reason };
+            let _ = timeout(CLOSE_TIMEOUT, self.flush_and_close(reason)).await;
         }
     }
 
@@ -454,10 +454,10 @@ impl<'a> Task<'a> {
 
     /// Writes the last messages, and waits for the client to close. Closing with unread input would reset the
     /// connection, and the client could lose those messages.
-    async fn flush_and_close(&mut self) -> io::Result<()> {
+    async fn flush_and_close(&mut self, reason: Close) -> io::Result<()> {
         poll_fn(|it| self.poll_flush(it)).await?;
         self.socket.shutdown().await?;
-        for _ in 0..CLOSE_READS_MAX {
+        for _ in 0..reason.reads_max() {
             self.input.clear();
             if !self.input.fill(&mut self.socket).await? {
                 break;

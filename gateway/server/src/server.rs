@@ -28,14 +28,17 @@ use tokio::net::unix::pipe;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
 
 use crate::apis::Apis;
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped};
 use crate::{admin, description, metrics, readiness, sse, tasks, web_ui};
 
-/// Connections have this long to close at shutdown.
-const DRAIN: Duration = Duration::from_millis(1_500);
-const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// At shutdown, pending requests have this long to get their responses.
+const RESPONSES_TIMEOUT: Duration = Duration::from_secs(5);
+/// Then connections have this long to close. Those that are left are dropped.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(1_500);
+const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Returns the runtime of one thread.
 pub fn runtime() -> io::Result<Runtime> {
@@ -155,19 +158,23 @@ async fn serve(
         let app = App::new(routes, faults.clone()).with_lag_of(&gateway.host);
         accept(port, app, head_bytes_max, stopping.clone()).await;
         faults.iter().for_each(|it| it.stop_lanes());
+        gateway.shared.begin_draining();
+        let may_respond =
+            || gateway.host.node.state().is_running && gateway.has_pending_responses();
+        wait_while(RESPONSES_TIMEOUT, may_respond).await;
         gateway.shut_down();
-        while !drain_watch.is_drained() {
-            tokio::time::sleep(DRAIN_POLL_INTERVAL).await;
-        }
+        wait_while(CLOSE_TIMEOUT, || !drain_watch.is_drained()).await;
     };
     tokio::select! {
         () = drained => Ok(()),
         Some(broken) = pumps.join_next() => Err(broken.unwrap_or_else(|it| EventLogError(it.to_string()))),
-        // Connections close by themselves. Those left after the timeout are dropped.
-        () = async {
-            stopped(gateway.stopping.clone()).await;
-            tokio::time::sleep(DRAIN).await;
-        } => Ok(()),
+    }
+}
+
+async fn wait_while(timeout: Duration, condition: impl Fn() -> bool) {
+    let deadline = Instant::now() + timeout;
+    while condition() && Instant::now() < deadline {
+        sleep(DRAIN_POLL_INTERVAL).await;
     }
 }
 

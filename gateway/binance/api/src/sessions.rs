@@ -22,6 +22,10 @@ impl ClientApi<OrderState> for Sessions {
         true
     }
 
+    fn has_pending_responses(&self) -> bool {
+        self.connections.values().any(|(outbox, _)| outbox.pending_count() > 0)
+    }
+
     fn shut_down(&mut self, now: Stamp) {
         for (outbox, sbe) in self.connections.values() {
             shut_down(outbox, *sbe, now);

@@ -57,6 +57,11 @@ pub trait ClientApi<S = Views>: Send {
     /// Closes its streams of this exchange's market data. Another site has taken over, so they would stay silent.
     fn end_market_streams(&mut self, _now: Stamp) {}
 
+    /// Whether a request that it has read still waits for its response. A planned stop waits for these.
+    fn has_pending_responses(&self) -> bool {
+        false
+    }
+
     /// Notifies its clients that the exchange stops.
     fn shut_down(&mut self, _now: Stamp) {}
 }

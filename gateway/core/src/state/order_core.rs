@@ -146,7 +146,8 @@ impl OrderCore {
     fn push(&mut self, command: &mut Command, is_too_many: bool) -> Result<(), Failure> {
         let OrderState { ref shared, keys_changed: sequence, rules_version, .. } = self.state;
         let SharedState { host, .. } = shared.as_ref();
-        if shared.is_draining() {
+        // A FIX session closes when an update fails, and its pending orders would get no reports.
+        if shared.is_draining() && !matches!(command, Command::UpdateFixSession(_)) {
             return Err(Failure::Stopping);
         }
         match host.node.site_role() {
@@ -305,7 +306,7 @@ impl OrderCore {
     }
 
     /// Fails the requests that have waited for this long, with "outcome unknown".
-    fn time_out(&mut self, after: Duration) {
+    pub(crate) fn time_out(&mut self, after: Duration) {
         self.reads.time_out(after);
         self.ready_reads = 0;
         for entry in self.pending.take_expired(after) {

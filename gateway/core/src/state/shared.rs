@@ -124,7 +124,8 @@ impl SharedState {
         self.is_draining.load(Ordering::Acquire)
     }
 
-    pub(crate) fn begin_draining(&self) {
+    /// Stops reading requests and sending their commands.
+    pub fn begin_draining(&self) {
         self.is_draining.store(true, Ordering::Release);
     }
 

@@ -19,8 +19,6 @@ use websocket::{Codec, Message};
 
 /// How long a closing client may take to read its last messages, and then to send its close frame.
 pub const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
-/// The maximum number of reads while waiting for that frame, in case a client keeps sending.
-const CLOSE_READS_MAX: usize = 64;
 
 /// The reason why a connection ends; `None` if the client left or does not read.
 pub type EndReason = Option<Close>;
@@ -217,7 +215,7 @@ pub async fn close_handshake<S: AsyncRead + AsyncWrite + Unpin>(
         return;
     }
     let peer_close = async {
-        let mut reads = 0..CLOSE_READS_MAX;
+        let mut reads = 0..reason.reads_max();
         while reads.next().is_some() && matches!(socket.fill().await, Ok(true)) {
             while let Ok(Some(message)) = socket.codec.next_message() {
                 if message == Message::Close {

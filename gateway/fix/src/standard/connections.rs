@@ -167,6 +167,13 @@ impl ClientApi for Connections {
         self.market_data.values().for_each(|session| session.log_out(text, Close::Fenced));
     }
 
+    fn has_pending_responses(&self) -> bool {
+        self.all().any(|shared| {
+            let state = shared.lock();
+            state.has_backlog || state.has_updates || shared.outbox().pending_count() > 0
+        })
+    }
+
     fn shut_down(&mut self, _: Stamp) {
         self.all().for_each(|it| it.close(Close::ShuttingDown));
         self.market_data

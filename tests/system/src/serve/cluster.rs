@@ -9,6 +9,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
+use drill::Links;
 use node::offline::Folder;
 use protocol::event::OrderAccepted;
 use sdk::{Credentials, ReservedPort};
@@ -67,6 +68,25 @@ pub(super) fn three(
     let servers = start_all(&settings);
     until("three votes", || servers.iter().all(is_ready));
     (settings, servers)
+}
+
+/// Like [`three`], with links that the test can hold or delay.
+pub(super) fn three_with_proxies(
+    folder: &Path,
+    change: impl Fn(Setting) -> Setting,
+) -> (Vec<Setting>, Vec<Server>, Links) {
+    let addresses = peer_addresses();
+    let sockets = Vec::from_iter(addresses.iter().map(|address| address.parse().unwrap()));
+    let links = Links::open(&sockets).unwrap();
+    let settings = Vec::from_iter((1..=NODES).map(|node| {
+        let mut peers = [1, 2, 3].map(|peer| links.proxy_address(node, peer));
+        peers[node - 1].clone_from(&addresses[node - 1]);
+        change(setting(folder, node, &peers))
+    }));
+    begin(&settings);
+    let servers = start_all(&settings);
+    until("three votes", || servers.iter().all(is_ready));
+    (settings, servers, links)
 }
 
 /// Starts all at once, because no node serves without a majority.

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use drill::{Links, Rule};
+use drill::Rule;
 use outcry::copies;
 use sdk::{ReservedPort, Signal};
 use serde_json::json;
@@ -10,7 +10,7 @@ use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{begin, copy_key, is_ready, peer_addresses, setting, start_all, three};
+use super::cluster::{copy_key, is_ready, start_all, three, three_with_proxies};
 use super::http::Http;
 
 const SYMBOL: &str = "LTCUSDT";
@@ -135,17 +135,7 @@ fn a_forced_recovery_reuses_no_id_and_fences_the_old_nodes_when_they_return() {
 #[test]
 fn two_forced_recoveries_stop_trading_until_one_is_given_up() {
     let folder = tempfile::tempdir().unwrap();
-    let addresses = peer_addresses();
-    let sockets = Vec::from_iter(addresses.iter().map(|address| address.parse().unwrap()));
-    let links = Links::open(&sockets).unwrap();
-    let settings = [1, 2, 3].map(|node| {
-        let mut peers = [1, 2, 3].map(|peer| links.proxy_address(node, peer));
-        peers[node - 1].clone_from(&addresses[node - 1]);
-        setting(folder.path(), node, &peers)
-    });
-    begin(&settings);
-    let mut servers = start_all(&settings);
-    until("three votes", || servers.iter().all(is_ready));
+    let (settings, mut servers, links) = three_with_proxies(folder.path(), |setting| setting);
     let key = servers[0].key("demo-a", &["TRADE", "USER_DATA", "UNLIMITED"]);
     let given_up = servers.remove(2);
     let kept = servers.remove(0);

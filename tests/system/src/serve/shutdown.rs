@@ -3,17 +3,23 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
 
 use clap::Parser;
 use cli_support::Signals;
+use drill::Rule;
 use outcry::cli::Cli;
 use rustix::fs::{CWD, Mode, mkfifoat};
+use sdk::ReservedPort;
 use serde_json::json;
 use test_support::until;
 
-use super::api::Trader;
+use super::api::{Trader, logon_parameters, now_ms, rows};
 use super::child::{Process, Server, Setting};
+use super::cluster::{leader, three_with_proxies};
 use super::events::Events;
+use super::fix_client::{Client, value};
 use super::socket::Socket;
 
 #[test]
@@ -30,6 +36,68 @@ fn connected_clients_are_notified_and_the_next_start_replays_nothing() {
     connections.check();
     assert!(process.wait().success(), "{}", process.output());
     replays_nothing(&setting, &order["orderId"].to_string());
+}
+
+#[test]
+fn orders_that_the_cluster_has_executed_get_their_responses_in_every_protocol() {
+    let folder = tempfile::tempdir().unwrap();
+    let fix_ports = [(); 3].map(|()| ReservedPort::take().unwrap());
+    let (_, mut servers, links) = three_with_proxies(folder.path(), |setting| {
+        let node = (1..=3).position(|node| setting.data().ends_with(format!("{node}/data")));
+        let port = &fix_ports[node.unwrap()];
+        setting.set("fix.order_entry", &port.address.to_string())
+    });
+    let follower = (leader(&servers[0]) + 1) % 3;
+    let mut server = servers.remove(follower);
+    server.env.insert("FIX_OE".to_owned(), fix_ports[follower].address.to_string());
+    add_ed25519_key(&mut server, &folder.path().join("demo"));
+    let key = server.key("demo-a", &["TRADE", "USER_DATA"]);
+    let mut spot = server.logged_on(&key);
+    let mut futures = Socket::open(&server.ws, "/ws-fapi/v1");
+    futures.ok("session.logon", &logon_parameters(&key, now_ms()));
+    let mut binance_fix = Client::log_on(&server, "FIX_OE", "A", "");
+    let mut standard_fix = Client::standard(&server, "FIX_OE", "BOT");
+    standard_fix.send_logon(&key, "141=Y");
+    standard_fix.expect("35=A");
+    let mut elsewhere = servers[0].trader("demo-a");
+
+    // The other nodes execute its orders, and it learns that only after the stop has begun.
+    links.set(follower + 1, Rule::Passes, Rule::Delayed(Duration::from_millis(700)));
+    let params = json!({
+        "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC",
+        "quantity": "1", "price": "99", "timestamp": now_ms(),
+    });
+    for socket in [&mut spot, &mut futures] {
+        socket.send(json!({ "id": "last", "method": "order.place", "params": params }).to_string());
+    }
+    binance_fix.send("D", "11=a|55=LTCUSDT|54=1|40=2|38=1|44=90|59=1");
+    standard_fix.send("D", "11=b|55=LTCUSDT|54=1|40=2|38=1|44=90|59=1");
+    for (path, count) in [("/api/v3/openOrders", 3), ("/fapi/v1/openOrders", 1)] {
+        until(path, || rows(&elsewhere.get(path, &[("symbol", "LTCUSDT")])).len() == count);
+    }
+    server.process.terminate();
+
+    for mut socket in [spot, futures] {
+        let (messages, ..) = socket.until_closed();
+        assert_eq!(messages[0]["status"], 200, "{messages:?}");
+    }
+    // A FIX session reports all spot orders of the account.
+    for (session, own_id) in [(&mut binance_fix, "a"), (&mut standard_fix, "b")] {
+        let reports = [(); 3].map(|()| session.expect("35=8|150=0"));
+        assert!(reports.iter().any(|report| value(report, 11) == own_id), "{reports:?}");
+    }
+    assert!(server.process.wait().success(), "{}", server.process.output());
+}
+
+/// Gives `demo-a` the key pair of a demo in this folder, for Binance FIX.
+fn add_ed25519_key(server: &mut Server, folder: &Path) {
+    let private = super::fix_binance::demo(folder).start().env["PEM_ED"].clone();
+    let public = Command::new("openssl").args(["pkey", "-pubout", "-in", &private]).output();
+    let public = String::from_utf8(public.unwrap().stdout).unwrap();
+    let body = json!({ "publicKey": public, "permissions": ["TRADE", "USER_DATA"] });
+    let added = server.admin("POST", "accounts/demo-a/keys", &body).ok();
+    server.env.insert("KEY_ED".to_owned(), added["key"].as_str().unwrap().to_owned());
+    server.env.insert("PEM_ED".to_owned(), private);
 }
 
 /// Connections of every kind.

@@ -40,6 +40,12 @@ pub enum Close {
 }
 
 impl Close {
+    /// The most reads while waiting for the client to close, in case it keeps sending. Closing with unread input
+    /// resets the connection, and the last responses may be lost. So at a stop only the time is limited.
+    pub const fn reads_max(self) -> usize {
+        if matches!(self, Close::ShuttingDown) { usize::MAX } else { 64 }
+    }
+
     /// Close code (RFC 6455) and reason.
     pub const fn frame(self) -> (u16, &'static str) {
         match self {
