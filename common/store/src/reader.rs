@@ -27,6 +27,8 @@ pub enum ReadFrom {
     Position(u64),
     /// The frame with this index.
     Index(u64),
+    /// The first frame of the segment that has the frame with this index. No frame is read to get there.
+    SegmentOf(u64),
     /// The first frame that holds any part of this command.
     Sequence(u64),
 }
@@ -118,6 +120,7 @@ impl Reader {
             ReadFrom::Start => reader.go_to_start()?,
             ReadFrom::Position(position) => reader.go_to_position(position, limit)?,
             ReadFrom::Index(index) => reader.go_to_index(index, limit)?,
+            ReadFrom::SegmentOf(index) => reader.go_to_segment_of(index, limit)?,
             ReadFrom::Sequence(sequence) => reader.go_to_sequence(sequence, limit)?,
         }
         Ok(reader)
@@ -282,15 +285,19 @@ impl Reader {
         }
     }
 
-    /// Seeks to the frame with this index, or to the limit if the frame is beyond it.
-    fn go_to_index(&mut self, index: u64, limit: u64) -> Result<(), Error> {
+    fn go_to_segment_of(&mut self, index: u64, limit: u64) -> Result<(), Error> {
         let begins_before = |header: &SegmentHeader| {
             header.first_position <= limit && header.first_index <= index.max(1)
         };
         match self.find(begins_before)? {
-            Some(header) => self.enter(header.number)?,
-            None => self.nothing_below()?,
+            Some(header) => self.enter(header.number),
+            None => self.nothing_below(),
         }
+    }
+
+    /// Seeks to the frame with this index, or to the limit if the frame is beyond it.
+    fn go_to_index(&mut self, index: u64, limit: u64) -> Result<(), Error> {
+        self.go_to_segment_of(index, limit)?;
         while self.tail.index.saturating_add(1) < index && self.is_below(limit)? {
             let header = self.peek(limit)?;
             self.advance(&header);

@@ -71,6 +71,8 @@ pub struct ClusterOptions {
     pub log: CommandLogOptions,
     /// Frames kept in memory for followers.
     pub cache_bytes: usize,
+    /// About how many bytes the leader sends in one iteration to the nodes that catch up.
+    pub catch_up_bytes: u64,
     /// The most bytes that the leader queues for one gateway: twice the size of its ring.
     pub proposal_queue_bytes_max: usize,
     /// A seed for member ids. The host takes it from the system's random source at each start.
@@ -84,6 +86,7 @@ impl ClusterOptions {
         ClusterOptions {
             log,
             cache_bytes: 32 << 20,
+            catch_up_bytes: 256 << 10,
             proposal_queue_bytes_max: 2 << 20,
             random,
             first_command: None,
@@ -397,6 +400,9 @@ impl Cluster {
         }
         self.process_ready(send)?;
         self.read_requests.complete(&self.committed);
+        let limited_to = if self.is_leader() { self.committed.index } else { 0 };
+        let bytes = self.options.catch_up_bytes;
+        self.entries_mut()?.limit_catch_up(limited_to, bytes);
         self.entries_mut()?.log.flush_inline()
     }
 

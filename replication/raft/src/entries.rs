@@ -11,6 +11,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -23,6 +24,7 @@ use store::{
 use tracing::error;
 
 use crate::command_log::CommandLog;
+use crate::disk_entries::DiskEntries;
 use crate::flush::FrameEnd;
 
 /// The frame metadata in the context of an entry of commands. Term and index are in the entry itself.
@@ -67,19 +69,13 @@ pub(crate) struct Entries {
     before: FrameEnd,
     before_term: u64,
     /// Reads the frames that are no longer cached.
-    older: RefCell<Option<DiskCursor>>,
+    older: RefCell<DiskEntries>,
+    /// The bytes that may still be sent in this iteration, of the entries up to `limited_to`.
+    budget: Cell<u64>,
+    limited_to: u64,
     /// raft's initial state.
     pub(crate) hard_state: HardState,
     pub(crate) members: ConfState,
-}
-
-/// A cursor over older frames on disk. A node that catches up requests them in order.
-struct DiskCursor {
-    reader: Reader,
-    /// An entry that was read but not requested yet.
-    next: Option<Entry>,
-    /// Index and term of the last frame that was read.
-    last: (u64, u64),
 }
 
 impl Entries {
@@ -92,6 +88,7 @@ impl Entries {
         let first = segment::first_tail(storage.as_ref(), &directory, LogKind::Commands)?;
         let tail = *log.tail();
         assert!(first.index <= tail.index, "a log begins before its end");
+        let older = RefCell::new(DiskEntries::new(Arc::clone(&storage), directory.clone()));
         Ok(Entries {
             log,
             storage,
@@ -103,7 +100,9 @@ impl Entries {
             cached_bytes_max,
             before: FrameEnd::of(&tail),
             before_term: term_of(tail.index, tail.term),
-            older: RefCell::new(None),
+            older,
+            budget: Cell::new(0),
+            limited_to: 0,
             hard_state: HardState::default(),
             members: ConfState::default(),
         })
@@ -122,13 +121,18 @@ impl Entries {
         self.log.tail().index
     }
 
+    /// Like [`Entries::end_of`], but `None` if the disk would have to be read.
+    pub(crate) fn cached_end_of(&self, index: u64) -> Option<FrameEnd> {
+        if index == self.before.index {
+            return Some(self.before);
+        }
+        self.cached(index).map(|cached| cached.end)
+    }
+
     /// Where the frame with this index ends.
     pub(crate) fn end_of(&self, index: u64) -> Result<FrameEnd, Error> {
-        if index == self.before.index {
-            return Ok(self.before);
-        }
-        if let Some(cached) = self.cached(index) {
-            return Ok(cached.end);
+        if let Some(end) = self.cached_end_of(index) {
+            return Ok(end);
         }
         if index == self.first.get().index {
             return Ok(FrameEnd::of(&self.first.get()));
@@ -157,7 +161,7 @@ impl Entries {
     /// Truncates the log after the frame with this index.
     pub(crate) fn truncate(&mut self, index: u64) -> Result<(), Error> {
         let end = self.end_of(index)?;
-        self.older = RefCell::new(None);
+        self.older.get_mut().clear();
         self.log.truncate(end)?;
         while self.cached.back().is_some_and(|cached| cached.end.index > index) {
             let removed = self.cached.pop_back();
@@ -225,32 +229,69 @@ impl Entries {
         Reader::open(storage, &self.directory, LogKind::Commands, from, limit, true)
     }
 
-    /// Reads the uncached entries from `low` up to `high`, limited to `bytes_max`.
-    fn read_older(&self, low: u64, high: u64, bytes_max: u64) -> Result<Vec<Entry>, Error> {
-        let mut older = self.older.borrow_mut();
-        let is_there = older.as_ref().is_some_and(|older| older.next_index() == low);
-        if !is_there {
-            let reader = self.open_reader(low)?;
-            let last = (reader.tail().index, term_of(reader.tail().index, reader.tail().term));
-            *older = Some(DiskCursor { reader, next: None, last });
+    /// Begins an iteration, in which about `bytes` of the entries up to `committed` may be sent. Only nodes that catch
+    /// up need those, and raft asks again at their next response.
+    pub(crate) fn limit_catch_up(&mut self, committed: u64, bytes: u64) {
+        self.limited_to = committed;
+        self.budget.set(bytes);
+        self.older.get_mut().begin_poll();
+    }
+
+    /// Runs `read` with this iteration's budget, or with an unlimited one.
+    fn with_budget<T>(&self, is_limited: bool, read: impl FnOnce(&mut u64) -> T) -> T {
+        let mut budget = if is_limited { self.budget.get() } else { u64::MAX };
+        let result = read(&mut budget);
+        if is_limited {
+            self.budget.set(budget);
         }
-        let (mut entries, mut bytes) = (Vec::new(), 0);
-        let limit = self.log.written_position();
-        let Some(older) = older.as_mut() else { return Ok(entries) };
-        while low.saturating_add(entries.len() as u64) < high {
-            let Some(entry) = older.take(limit)? else { break };
-            bytes += entry.data.len() as u64;
-            if bytes > bytes_max && !entries.is_empty() {
-                older.next = Some(entry);
+        result
+    }
+
+    /// Reads uncached entries, until they reach `bytes_max` or the budget has run out.
+    fn read_older(
+        &self,
+        indexes: Range<u64>,
+        bytes_max: u64,
+        budget: &mut u64,
+    ) -> Result<Vec<Entry>, Error> {
+        let mut older = self.older.borrow_mut();
+        let end = self.log.written_position();
+        let mut entries = Vec::new();
+        if !older.seek(indexes.start, end, budget)? {
+            return Ok(entries);
+        }
+        let mut bytes = 0;
+        for index in indexes {
+            let frame = older.next(end)?.ok_or(Error::NotABoundary { position: end })?;
+            let entry = entry_of(&frame)?;
+            assert_eq!(entry.index, index, "frames are read one after the other");
+            bytes += cost(&entry) as u64;
+            entries.push(entry);
+            if bytes >= bytes_max.min(*budget) {
                 break;
             }
-            assert_eq!(
-                entry.index,
-                low + entries.len() as u64,
-                "frames are read one after the other"
-            );
-            entries.push(entry);
         }
+        *budget = budget.saturating_sub(bytes);
+        Ok(entries)
+    }
+
+    fn read_cached(
+        &self,
+        indexes: Range<u64>,
+        bytes_max: u64,
+        budget: &mut u64,
+    ) -> raft::Result<Vec<Entry>> {
+        let mut entries = Vec::new();
+        let mut bytes = 0;
+        for index in indexes {
+            let cached = self.cached(index).ok_or(StorageError::Unavailable)?;
+            bytes += cost(&cached.entry) as u64;
+            if bytes > bytes_max.min(*budget) && !entries.is_empty() {
+                break;
+            }
+            entries.push(cached.entry.clone());
+        }
+        *budget = budget.saturating_sub(bytes);
         Ok(entries)
     }
 
@@ -258,7 +299,7 @@ impl Entries {
     /// panic. For the other nodes this log then begins after that frame, and a node that needs it gets a
     /// snapshot.
     fn report_compacted(&self, index: u64, error: &Error) -> raft::Error {
-        *self.older.borrow_mut() = None;
+        self.older.borrow_mut().clear();
         let first = segment::first_tail(self.storage.as_ref(), &self.directory, LogKind::Commands);
         let first = first.ok().filter(|first| index <= first.index).unwrap_or_else(|| {
             if !self.is_damaged.replace(true) {
@@ -286,32 +327,14 @@ impl Entries {
         })
     }
 
-    fn older_term(&self, index: u64) -> Result<u64, Error> {
-        if let Some(older) = self.older.borrow().as_ref()
-            && older.last.0 == index
-        {
-            return Ok(older.last.1);
+    /// `None` if the search must go on in a later iteration. A leader then probes at that index without the term.
+    fn older_term(&self, index: u64) -> Result<Option<u64>, Error> {
+        let mut older = self.older.borrow_mut();
+        if older.known_term(index).is_none() {
+            let end = self.log.written_position();
+            self.with_budget(index < self.limited_to, |budget| older.seek(index + 1, end, budget))?;
         }
-        let entries = self.read_older(index, index.saturating_add(1), u64::MAX)?;
-        Ok(entries.first().map_or(0, |entry| entry.term))
-    }
-}
-
-impl DiskCursor {
-    fn next_index(&self) -> u64 {
-        let following = self.reader.tail().index.saturating_add(1);
-        self.next.as_ref().map_or(following, |entry| entry.index)
-    }
-
-    fn take(&mut self, limit: u64) -> Result<Option<Entry>, Error> {
-        let entry = match self.next.take() {
-            Some(entry) => Some(entry),
-            None => self.reader.next(limit)?.map(|frame| entry_of(&frame)).transpose()?,
-        };
-        if let Some(entry) = &entry {
-            self.last = (entry.index, entry.term);
-        }
-        Ok(entry)
+        Ok(older.known_term(index).map(|term| term_of(index, term)))
     }
 }
 
@@ -405,27 +428,26 @@ impl raft::Storage for RaftStorage {
         low: u64,
         high: u64,
         max_size: impl Into<Option<u64>>,
-        _: GetEntriesContext,
+        context: GetEntriesContext,
     ) -> raft::Result<Vec<Entry>> {
         let (entries, bytes_max) = (self.get()?, max_size.into().unwrap_or(u64::MAX));
         if low < entries.first_index() {
             return Err(raft::Error::Store(StorageError::Compacted));
         }
-        if low <= entries.before.index {
-            let high = high.min(entries.before.index.saturating_add(1));
-            let older = entries.read_older(low, high, bytes_max);
-            return older.map_err(|error| entries.report_compacted(low, &error));
-        }
-        let (mut found, mut bytes) = (Vec::new(), 0);
-        for index in low..high {
-            let Some(cached) = entries.cached(index) else {
-                return Err(raft::Error::Store(StorageError::Unavailable));
-            };
-            bytes += cached.entry.data.len() as u64;
-            if bytes > bytes_max && !found.is_empty() {
-                break;
+        let is_limited = context.can_async() && low <= entries.limited_to;
+        let found = entries.with_budget(is_limited, |budget| {
+            if *budget == 0 {
+                return Ok(Vec::new());
             }
-            found.push(cached.entry.clone());
+            if low > entries.before.index {
+                return entries.read_cached(low..high, bytes_max, budget);
+            }
+            let high = high.min(entries.before.index.saturating_add(1));
+            let older = entries.read_older(low..high, bytes_max, budget);
+            older.map_err(|error| entries.report_compacted(low, &error))
+        })?;
+        if is_limited && found.is_empty() {
+            return Err(StorageError::LogTemporarilyUnavailable.into());
         }
         Ok(found)
     }
@@ -447,7 +469,9 @@ impl raft::Storage for RaftStorage {
         if index > entries.last_index() {
             return Err(raft::Error::Store(StorageError::Unavailable));
         }
-        entries.older_term(index).map_err(|error| entries.report_compacted(index, &error))
+        let term =
+            entries.older_term(index).map_err(|error| entries.report_compacted(index, &error))?;
+        Ok(term.ok_or(StorageError::Unavailable)?)
     }
 
     fn first_index(&self) -> raft::Result<u64> {

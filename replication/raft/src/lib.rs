@@ -13,6 +13,7 @@
 //! | [`cluster`] | commits with Raft: the host's interface, and the processing of raft's `Ready` |
 //! | `members` | member ids, detection of copied folders, the steps by which a node joins |
 //! | `entries` | the log as raft sees it |
+//! | `disk_entries` | reads older frames for nodes that catch up |
 //! | `election` | election timing |
 //! | `proposal_queues` | commands queued at the leader |
 //! | `codec` | the wire format of messages between nodes |
@@ -27,6 +28,7 @@ mod clock;
 pub mod cluster;
 mod codec;
 mod command_log;
+mod disk_entries;
 mod election;
 mod encryption;
 mod entries;

@@ -340,7 +340,7 @@ impl Cluster {
             return None;
         }
         let lag =
-            entries.log.tail().position.saturating_sub(entries.end_of(matched).ok()?.position);
+            entries.log.tail().position.saturating_sub(entries.cached_end_of(matched)?.position);
         Some(lag <= CAUGHT_UP_BYTES)
     }
 

@@ -21,6 +21,7 @@ const LOG: &str = "/node/log";
 const FACTS: &str = "/node/facts";
 /// The most commands that a gateway has in flight.
 pub(crate) const WINDOW: usize = 6;
+pub(crate) const CATCH_UP_BYTES: u64 = 2 << 10;
 pub(crate) const MS: u64 = 1_000_000;
 
 /// A deliberate bug in a ring or a gateway.
@@ -210,6 +211,7 @@ impl Host {
         ClusterOptions {
             first_command: None,
             cache_bytes: 4 << 10,
+            catch_up_bytes: CATCH_UP_BYTES,
             proposal_queue_bytes_max: 2 * WINDOW * 64,
             log,
             random,

@@ -2,7 +2,7 @@
 
 use store::SimDisk;
 
-use super::host::{Host, MS, Violation};
+use super::host::{CATCH_UP_BYTES, Host, MS, Violation};
 use super::scenarios::{heal_and_check, until, wait_for_new_leader, wait_for_responses, world};
 use super::{NODES, World};
 use crate::fault_injection::Fault;
@@ -89,4 +89,26 @@ fn after_two_lost_disks_nobody_leads_until_the_third_log_is_recovered() {
         wait_for_responses(&mut world, 1_000);
         heal_and_check(world);
     }
+}
+
+#[test]
+fn a_node_that_is_far_behind_gets_the_log_in_small_parts_and_causes_no_election() {
+    let mut world = world(Durability::Async);
+    let killed = world.leader().unwrap();
+    world.kill(killed, 3_000);
+    world.steps(2_999).unwrap();
+    let leader = world.leader().unwrap();
+    let terms = world.oracle.leaders.len();
+    let end = at(&mut world, leader).status().committed;
+    assert!(end.position > 50 * CATCH_UP_BYTES, "{end:?}");
+    until(&mut world, 3_000, "it has caught up", |world| {
+        let link = world.links.get(&(leader, killed));
+        let messages = link.into_iter().flat_map(|link| &link.queue);
+        let bytes: usize = messages.map(|(_, message)| message.len()).sum();
+        // A message is on its way for up to four iterations.
+        assert!(bytes as u64 <= 6 * CATCH_UP_BYTES, "{bytes} bytes at once");
+        world.hosts[killed].committed_index() >= end.index
+    });
+    assert_eq!(world.oracle.leaders.len(), terms);
+    heal_and_check(world);
 }
