@@ -12,6 +12,9 @@ const TICKS_PER_POLL_MAX: u64 = 2;
 pub(crate) const ELECTION_TICKS: usize = 10;
 /// The election timeout between nodes that are near each other.
 pub const ELECTION_TIMEOUT_MIN_NS: u64 = ELECTION_TICKS as u64 * TICK_NS;
+/// A leader waits at least this long for a majority before it steps down. Its followers may only be busy, and if they
+/// have elected another leader, it can commit nothing anyway.
+const STEP_DOWN_TIMEOUT_MIN_NS: u64 = 400_000_000;
 /// A timeout of at least this many ticks was randomized by raft, and is replaced by ours.
 const RANDOM_TICKS_MIN: usize = 10_000;
 pub(crate) const RANDOM_TICKS_MAX: usize = 1 << 40;
@@ -55,8 +58,13 @@ impl Election {
     /// One tick of raft's. Its election timeout is a fixed number of ticks, so a longer one is made by taking
     /// ticks back from the election timer. Heartbeats keep their pace, so nodes may differ in their timeouts.
     pub(crate) fn tick<S: Storage>(&mut self, raw: &mut RawNode<S>) {
+        let mut timeout = ELECTION_TIMEOUT_MIN_NS + self.extra_ns;
+        // The same timer ends a leadership transfer, during which nobody trades.
+        if raw.raft.state == StateRole::Leader && raw.raft.lead_transferee.is_none() {
+            timeout = timeout.max(STEP_DOWN_TIMEOUT_MIN_NS);
+        }
         self.credit_ns += ELECTION_TIMEOUT_MIN_NS;
-        match self.credit_ns.checked_sub(ELECTION_TIMEOUT_MIN_NS + self.extra_ns) {
+        match self.credit_ns.checked_sub(timeout) {
             Some(rest) => self.credit_ns = rest % ELECTION_TIMEOUT_MIN_NS,
             None => raw.raft.election_elapsed = raw.raft.election_elapsed.saturating_sub(1),
         }

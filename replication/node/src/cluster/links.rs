@@ -310,8 +310,11 @@ impl Links {
         self.transport.send(node, &[RECOVER]);
     }
 
-    /// When that node last sent a message.
+    /// When that node last sent a message. For this node itself: when any other did.
     pub(crate) fn last_message_at(&self, node: NodeId) -> Option<Instant> {
+        if node == self.config.id() {
+            return self.last_message_at.values().max().copied();
+        }
         self.last_message_at.get(&node).copied()
     }
 

@@ -112,3 +112,17 @@ fn a_node_that_is_far_behind_gets_the_log_in_small_parts_and_causes_no_election(
     assert_eq!(world.oracle.leaders.len(), terms);
     heal_and_check(world);
 }
+
+#[test]
+fn a_short_pause_of_the_only_follower_causes_no_election() {
+    let mut world = world(Durability::Async);
+    let leader = world.leader().unwrap();
+    let terms = world.oracle.leaders.len();
+    world.kill((leader + 1) % NODES, 3_000);
+    for _ in 0..5 {
+        world.hosts[(leader + 2) % NODES].paused_until = world.now + 300;
+        world.steps(450).unwrap();
+    }
+    assert_eq!(world.oracle.leaders.len(), terms);
+    heal_and_check(world);
+}
