@@ -48,6 +48,9 @@ use crate::logging::banner;
 /// in `demo.env`.
 const DEMO_FOLDER: &str = "slots/demo";
 
+/// Twice the size of an order in the ring, whose last quarter is reserved for cancels.
+const RING_BYTES_PER_ORDER: u64 = 256;
+
 /// A gateway that has joined the node and caught up with the log.
 pub(super) struct JoinedGateway {
     pub(super) slot: Slot<()>,
@@ -404,7 +407,9 @@ pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
         options.time == Time::Machine && (!start.args.no_bots || is_configured);
     if local.durability == Durability::Sync || local.cluster.node > 0 {
         // Responses wait for a disk or for other nodes, so allow as many requests in flight as possible.
-        options.in_flight_max = options.pending_max;
+        // The rest must wait in their sockets, because a full ring would reject them.
+        let ring_orders = (local.ring_bytes / RING_BYTES_PER_ORDER) as usize;
+        options.in_flight_max = options.pending_max.min(ring_orders);
     }
     options
 }

@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-use drill::Links;
+use drill::{Links, Rule};
 use node::offline::Folder;
 use protocol::event::OrderAccepted;
 use sdk::{Credentials, ReservedPort};
@@ -286,4 +286,26 @@ fn a_node_that_does_not_belong_to_the_others_says_so_in_one_line() {
     reports(&twin, "for the other nodes: does node 1 run already?");
     assert_eq!(server.admin("POST", "cluster/leader", &json!({ "node": 2 })).rejection().0, 409);
     server.stop();
+}
+
+#[test]
+fn more_orders_than_the_ring_holds_wait_and_are_not_rejected() {
+    const ORDERS: usize = 1_000;
+    let folder = tempfile::tempdir().unwrap();
+    let (_, servers, links) =
+        three_with_proxies(folder.path(), |setting| setting.set("limits.ring_bytes", "65536"));
+    let mut socket = servers[0].logged_on(&servers[0].key("demo-a", &["TRADE", "UNLIMITED"]));
+    let delay = Rule::Delayed(Duration::from_millis(200));
+    links.set(1, delay, delay);
+    let params = json!({
+        "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "IOC", "quantity": "1",
+        "price": "50", "newOrderRespType": "ACK", "recvWindow": 60_000, "timestamp": sdk::unix_ms(),
+    });
+    for id in 0..ORDERS {
+        socket.send(json!({ "id": id, "method": "order.place", "params": params }).to_string());
+    }
+    for _ in 0..ORDERS {
+        let response = socket.next();
+        assert_eq!(response["status"], 200, "{response}");
+    }
 }
