@@ -43,6 +43,8 @@ struct LocalSite {
     contacts: ClusterClient,
     mirrored: Vec<(String, String)>,
     shared: PathBuf,
+    /// Of the symbols that the traders use.
+    base_assets: Vec<String>,
 }
 
 /// Starts the nodes of a drill.
@@ -64,15 +66,21 @@ pub fn start_drill_site(
     let mut venue = Venue::demo()?;
     let mirrored = flags.first().map(mirrors::instruments).transpose()?.unwrap_or_default();
     venue.make_room_for(&mirrored);
+    let mut base_assets = vec!["BTC".to_owned()];
+    for base in (1..layout.symbols).map(|number| format!("COIN{number}")) {
+        venue.add_symbol_like_btc(&base)?;
+        base_assets.push(base);
+    }
+    let assets = Vec::from_iter(base_assets.iter().map(String::as_str).chain(["USDT"]));
     // The checks of the feed and of FIX each have an account of their own.
     for trader in 0..traders_on(count) + usize::from(has_feed) + usize::from(has_fix) {
-        venue.add_account(&account(trader), &["BTC", "USDT"])?;
+        venue.add_account(&account(trader), &assets)?;
     }
     let ports: Vec<ReservedPort> =
         (0..count).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let listening: Vec<_> = ports.iter().map(|port| port.address).collect();
     let links = Links::open(&listening)?;
-    let settings = settings(shared);
+    let settings = settings(shared, layout.symbols > 1);
     let dialed = |from, to| links.proxy_address(from, to);
     let clients = (0..count).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let feed = if has_feed { FeedPorts::take(folder, count)? } else { None };
@@ -121,6 +129,7 @@ pub fn start_drill_site(
         contacts,
         mirrored,
         shared: shared.to_owned(),
+        base_assets,
     }))
 }
 
@@ -128,12 +137,13 @@ fn account(trader: usize) -> String {
     format!("drill-{trader}")
 }
 
-/// Small segments: a drill has many starts and little to keep.
-fn settings(shared: &Path) -> Table {
+fn settings(shared: &Path, has_high_load: bool) -> Table {
+    // At a low rate a drill has many starts and little to keep.
+    let segment_bytes = if has_high_load { 64 << 20 } else { 8 << 20 };
     let section = |key: &str, value: toml::Value| Table::from_iter([(key.to_owned(), value)]);
     let shared = shared.display().to_string();
     Table::from_iter([
-        ("log".to_owned(), section("segment_bytes", (8 << 20).into()).into()),
+        ("log".to_owned(), section("segment_bytes", segment_bytes.into()).into()),
         ("data".to_owned(), section("runtime_directory", shared.into()).into()),
     ])
 }
@@ -177,13 +187,12 @@ impl DrillCluster for LocalSite {
         (0..count).map(|trader| self.nodes.venue.credentials(&account(trader))).collect()
     }
 
-    fn symbol(&self) -> Result<LoadSymbol> {
-        Ok(LoadSymbol {
-            symbol: "BTCUSDT".to_owned(),
-            price: Price::parse("60000").context("a price")?,
-            tick: Price::parse("0.01").context("a tick")?,
-            quantity: Quantity::parse("0.001").context("a quantity")?,
-        })
+    fn symbols(&self) -> Result<Vec<LoadSymbol>> {
+        let price = Price::parse("60000").context("a price")?;
+        let tick = Price::parse("0.01").context("a tick")?;
+        let quantity = Quantity::parse("0.001").context("a quantity")?;
+        let symbol = |base| LoadSymbol { symbol: format!("{base}USDT"), price, tick, quantity };
+        Ok(self.base_assets.iter().map(symbol).collect())
     }
 
     fn contract(&self) -> Result<String, String> {

@@ -12,10 +12,10 @@ use toml::{Table, Value};
 
 use super::venue::Venue;
 
-/// How long a node may take until it serves.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a node may take until it serves. With an empty disk it must execute the whole log first.
+const START_TIMEOUT: Duration = Duration::from_secs(600);
 /// How long a clean shutdown may take before the process is killed.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 /// The number of lines of the process's output that an error shows.
 const OUTPUT_LINES_MAX: usize = 12;
 

@@ -107,6 +107,18 @@ impl Venue {
         }
     }
 
+    /// Adds a pair with USDT that has the price and the filters of BTCUSDT.
+    pub(crate) fn add_symbol_like_btc(&mut self, base: &str) -> Result<()> {
+        let instruments = self.0.get_mut("instrument").and_then(Value::as_array_mut);
+        let instruments = instruments.context("the demo has no symbols")?;
+        let btc = instruments.iter().find(|instrument| instrument["base"].as_str() == Some("BTC"));
+        let mut added = btc.context("the demo has no BTCUSDT")?.clone();
+        added["symbol"] = format!("{base}USDT").into();
+        added["base"] = base.into();
+        instruments.push(added);
+        Ok(())
+    }
+
     /// Adds an account with large balances of some assets, and a key that is exempt from rate limits.
     pub(crate) fn add_account(&mut self, name: &str, assets: &[&str]) -> Result<()> {
         const PLENTY: &str = "100000000";

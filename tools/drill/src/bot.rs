@@ -32,6 +32,8 @@ const SYMBOL: &str = "BTCUSDT";
 const BASE_ASSET: &str = "BTC";
 const SEED: u64 = 7;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// A cluster needs longer than this for an order.
+const ORDER_POLL_INTERVAL: Duration = Duration::from_micros(50);
 /// The time that a bot has to exit after it is signaled.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
 const CONTROL_RUNS: usize = 2;
@@ -108,13 +110,25 @@ fn run(
         Plan::Faults(faults) => (every, faults),
         Plan::Control(time) => (time, &[][..]),
     };
+    let faults = Vec::from_iter(
+        faults.iter().flat_map(|fault| std::iter::repeat_n(*fault, args.runs as usize)),
+    );
+    if !faults.is_empty() {
+        // A fault before the first order would test nothing.
+        eprintln!("drill: waiting for the bot's first order");
+        let recorder = run.recorder.clone();
+        run.wait(patience.max(every * faults.len() as u32), |_| recorder.order_requests() > 0)?;
+    }
     run.wait(calm_time, |_| false)?;
-    for fault in faults.iter().flat_map(|fault| std::iter::repeat_n(*fault, args.runs as usize)) {
-        if run.is_cut_short() {
+    for fault in faults {
+        if run.is_cut_short() || run.recorder.order_requests() == 0 {
             break;
         }
         let leader = contacts.wait_for_all(interrupt_check(signals))?;
         eprintln!("drill: {}", fault.title());
+        if fault.kills() {
+            run.wait_for_order_in_flight(every);
+        }
         let began = now();
         FaultInjector { cluster: &mut *own, signals }.inject(fault, leader, leader % NODES + 1)?;
         run.wait(every, |_| false)?;
@@ -192,6 +206,18 @@ impl Run<'_> {
                 "the bot sent no request in {} s; {advice}, or needs more --patience",
                 patience.as_secs()
             ),
+        }
+    }
+
+    /// Returns when the bot's next order passes the proxy, or after this time.
+    fn wait_for_order_in_flight(&self, time: Duration) {
+        let end = Instant::now() + time;
+        let before = self.recorder.order_requests();
+        while self.recorder.order_requests() == before
+            && Instant::now() < end
+            && !self.is_cut_short()
+        {
+            std::thread::sleep(ORDER_POLL_INTERVAL);
         }
     }
 

@@ -163,10 +163,16 @@ impl History {
     }
 
     fn findings(&self, controls: &[&Trace]) -> Vec<DrillFinding> {
-        let faults = self.outages.iter().map(|outage| DrillFinding {
-            name: outage.fault.title().to_owned(),
-            finding: self.comeback(outage),
-            began: Some(outage.began),
+        let faults = self.outages.iter().enumerate().map(|(index, outage)| {
+            let mut finding = self.comeback(outage);
+            let orders = count(self.orders_in_row(index), "order");
+            finding.evidence +=
+                &format!("; {orders}, {} in flight", self.orders_in_flight(outage.began));
+            DrillFinding {
+                name: outage.fault.title().to_owned(),
+                finding,
+                began: Some(outage.began),
+            }
         });
         let checks = self.checks(controls).into_iter();
         let checks = checks.map(|(check, finding)| DrillFinding {
@@ -182,6 +188,27 @@ impl History {
             }
         }
         findings
+    }
+
+    /// A fault's row has the orders since the row before it. The last row also has all later ones.
+    fn orders_in_row(&self, index: usize) -> usize {
+        let row_of = |time: Millis| {
+            self.outages.partition_point(|outage| outage.over <= time).min(self.outages.len() - 1)
+        };
+        self.orders.values().filter(|order| row_of(order.accepted) == index).count()
+    }
+
+    /// The orders that the bot had sent by this millisecond, and whose responses came later or never.
+    fn orders_in_flight(&self, time: Millis) -> usize {
+        let mut pending = BTreeSet::new();
+        for entry in self.record.iter().take_while(|entry| entry.time <= time) {
+            match &entry.kind {
+                Kind::Request(request) if request.sends_order() => _ = pending.insert(entry.number),
+                Kind::Response(response) => _ = pending.remove(&response.request),
+                _ => {}
+            }
+        }
+        pending.len()
     }
 
     fn conclusion(&self, findings: &[DrillFinding], is_strict: bool) -> (Status, String) {
@@ -237,7 +264,7 @@ impl History {
                 format!("the bot ended before it placed an order ({status})")
             }
             ([], None) => {
-                "the bot sent no order; give a slow strategy more time with --every".to_owned()
+                "the bot sent no order; give a slow strategy more time with --patience".to_owned()
             }
             _ => format!("no order of the bot was accepted: {}", errors.join("; ")),
         }

@@ -1,120 +1,102 @@
 //! Checks the exchange's guarantees by comparing the traders' responses with the nodes' logs.
 
 use crate::ledger::Ledger;
-use crate::requests::{OrderKey, OrderOutcome, Request, Requests};
+use crate::requests::{OrderOutcome, Request, Requests};
 
-/// A violated guarantee about an order.
+/// A difference between what a trader was told and a log. All but the last violate a guarantee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Violation {
+pub(super) enum Difference {
     /// Acknowledged, and missing in a log.
     Lost,
     /// Accepted more than once.
     Twice,
     /// Reported as not executed, but executed.
     Denied,
+    /// Executed without a response. A crash may cause that, but a planned stop must not.
+    Unanswered,
 }
 
-impl Violation {
+impl Difference {
+    pub(super) const ALL: [Difference; 4] =
+        [Difference::Lost, Difference::Twice, Difference::Denied, Difference::Unanswered];
+
     pub(super) const fn as_str(self) -> &'static str {
         match self {
-            Violation::Lost => "was acknowledged and is missing",
-            Violation::Twice => "was executed more than once",
-            Violation::Denied => "was reported as not executed but is",
+            Difference::Lost => "was acknowledged and is missing",
+            Difference::Twice => "was executed more than once",
+            Difference::Denied => "was reported as not executed but is",
+            Difference::Unanswered => "got no response but is",
+        }
+    }
+
+    fn applies(self, number: usize, request: &Request, ledger: &Ledger) -> bool {
+        let mut found = ledger.orders.ids_of(number);
+        match (self, request.outcome) {
+            (Difference::Lost, OrderOutcome::Accepted { order }) => found.all(|id| id != order),
+            (Difference::Twice, _) => found.count() > 1,
+            (Difference::Denied, OrderOutcome::Rejected { .. }) => found.count() > 0,
+            (Difference::Unanswered, _) => !request.has_response() && found.count() > 0,
+            _ => false,
         }
     }
 }
 
-/// One violation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Finding {
-    pub(super) what: Violation,
-    pub(super) name: OrderKey,
-    pub(super) sent_us: u64,
+    pub(super) what: Difference,
+    /// The order's number in the drill.
+    pub(super) number: usize,
     /// The node in whose log it was found, counted from 1.
-    pub(super) node: usize,
+    pub(super) node: u8,
 }
 
-/// Returns all violations, with each order at most once per kind.
+/// Returns all differences by number, with each order at most once per kind.
 pub(super) fn check(requests: &Requests, ledgers: &[Ledger]) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for (name, request) in requests.iter() {
-        for what in [Violation::Lost, Violation::Twice, Violation::Denied] {
-            let is_violated = |ledger: &Ledger| is_violated(what, name, request, ledger);
-            if let Some(node) = ledgers.iter().position(is_violated) {
-                let (sent_us, node) = (request.sent_us, node + 1);
-                findings.push(Finding { what, name, sent_us, node });
+    for (number, request) in requests.iter().enumerate() {
+        for what in Difference::ALL {
+            if let Some(index) =
+                ledgers.iter().position(|ledger| what.applies(number, request, ledger))
+            {
+                findings.push(Finding { what, number, node: index as u8 + 1 });
             }
         }
     }
     findings
 }
 
-fn is_violated(what: Violation, name: OrderKey, request: &Request, ledger: &Ledger) -> bool {
-    let found = ledger.orders.get(&name).map_or(&[][..], Vec::as_slice);
-    match (what, request.outcome) {
-        (Violation::Lost, OrderOutcome::Accepted { order }) => !found.contains(&order),
-        (Violation::Twice, _) => found.len() > 1,
-        (Violation::Denied, OrderOutcome::Rejected) => !found.is_empty(),
-        _ => false,
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use super::Difference::*;
     use super::*;
-    use crate::audited::{AuditEntry, AuditEvent};
+    use crate::requests::Completion::{Closed, Response};
 
-    /// Three nodes, and a trader that sent five orders.
-    fn kept() -> (Requests, [Ledger; 3]) {
-        let mut requests = Requests::default();
-        let outcomes = [
-            (1, vec![AuditEvent::Accepted { order: 11 }]),
-            (2, vec![AuditEvent::Rejected { code: -1008 }]),
-            (3, vec![AuditEvent::Unknown, AuditEvent::Accepted { order: 13 }]),
-            (4, vec![AuditEvent::Unknown, AuditEvent::Absent]),
-            (5, vec![AuditEvent::Unknown]),
-        ];
-        for (number, whats) in outcomes {
-            for (what, at_us) in [AuditEvent::Sent].into_iter().chain(whats).zip(100..) {
-                requests.add(0, &AuditEntry::new(at_us, 1, number, what)).unwrap();
+    #[test]
+    fn a_difference_is_found_in_whichever_log_it_is() {
+        let accepted = OrderOutcome::Accepted { order: 11 };
+        let rejected = OrderOutcome::Rejected { code: -1008 };
+        for (completion, outcome, in_second_log, expected) in [
+            (Response, accepted, &[11][..], &[][..]),
+            (Response, accepted, &[], &[(Lost, 2)]),
+            (Response, accepted, &[12], &[(Lost, 2)]),
+            (Response, accepted, &[12, 11], &[(Twice, 2)]),
+            (Response, rejected, &[], &[]),
+            (Response, rejected, &[17], &[(Denied, 2)]),
+            (Closed, accepted, &[], &[(Lost, 2), (Unanswered, 1)]),
+            (Closed, rejected, &[17], &[(Denied, 2), (Unanswered, 2)]),
+            (Closed, OrderOutcome::Unknown, &[], &[]),
+            (Closed, OrderOutcome::Unknown, &[15, 16], &[(Twice, 2), (Unanswered, 2)]),
+        ] {
+            let mut requests = Requests::default();
+            requests.push(Request { completion, ..Request::example(1..2, outcome) });
+            let mut ledgers = <[Ledger; 2]>::default();
+            if outcome == accepted {
+                ledgers[0].orders.add(0, 11);
             }
+            in_second_log.iter().for_each(|id| ledgers[1].orders.add(0, *id));
+            let found = check(&requests, &ledgers);
+            let found = Vec::from_iter(found.iter().map(|finding| (finding.what, finding.node)));
+            assert_eq!(found, expected, "{completion:?} {outcome:?} {in_second_log:?}");
         }
-        let mut ledger = Ledger::default();
-        // Nothing is guaranteed about the fifth.
-        for (number, order) in [(1, 11), (3, 13), (5, 15)] {
-            ledger.orders.insert(OrderKey { trader: 0, number }, vec![order]);
-        }
-        (requests, [ledger.clone(), ledger.clone(), ledger])
-    }
-
-    #[track_caller]
-    fn broken(plant: impl FnOnce(&mut Ledger), expected: &[(Violation, u32)]) {
-        let (requests, mut ledgers) = kept();
-        plant(&mut ledgers[1]);
-        let found = check(&requests, &ledgers);
-        assert!(found.iter().all(|it| it.node == 2), "{found:?}");
-        let found: Vec<_> = found.iter().map(|it| (it.what, it.name.number)).collect();
-        assert_eq!(found, expected);
-    }
-
-    #[test]
-    fn a_violation_is_found_in_whichever_log_it_is() {
-        let name = |number| OrderKey { trader: 0, number };
-        broken(|_| {}, &[]);
-        broken(|it| drop(it.orders.remove(&name(1))), &[(Violation::Lost, 1)]);
-        broken(|it| drop(it.orders.remove(&name(3))), &[(Violation::Lost, 3)]);
-        broken(|it| drop(it.orders.insert(name(1), vec![12])), &[(Violation::Lost, 1)]);
-        broken(|it| drop(it.orders.insert(name(1), vec![11, 12])), &[(Violation::Twice, 1)]);
-        broken(|it| drop(it.orders.insert(name(5), vec![15, 16])), &[(Violation::Twice, 5)]);
-        broken(|it| drop(it.orders.insert(name(2), vec![17])), &[(Violation::Denied, 2)]);
-        broken(|it| drop(it.orders.insert(name(4), vec![17])), &[(Violation::Denied, 4)]);
-    }
-
-    #[test]
-    fn an_order_that_was_sent_twice_is_no_record() {
-        let mut requests = Requests::default();
-        requests.add(0, &AuditEntry::new(1, 0, 1, AuditEvent::Sent)).unwrap();
-        assert!(requests.add(0, &AuditEntry::new(2, 1, 1, AuditEvent::Sent)).is_err());
-        assert!(requests.add(0, &AuditEntry::new(2, 1, 2, AuditEvent::Unknown)).is_err());
     }
 }

@@ -64,8 +64,8 @@ pub trait DrillCluster {
     /// Returns the keys of `count` accounts with ample funds.
     fn credentials(&mut self, count: usize) -> Result<Vec<Credentials>>;
 
-    /// The symbol to trade.
-    fn symbol(&self) -> Result<LoadSymbol>;
+    /// The symbols to trade; at least one. The checks of the feed and of FIX use the first.
+    fn symbols(&self) -> Result<Vec<LoadSymbol>>;
 
     /// The contract to trade, as the admin API names it, or the reason why futures cannot be checked.
     fn contract(&self) -> Result<String, String>;
@@ -131,6 +131,8 @@ pub struct Layout<'a> {
     /// The folder for their shared memory.
     pub shared: &'a Path,
     pub count: usize,
+    /// The number of symbols that the traders use.
+    pub symbols: usize,
     /// The path of libfaketime, if their clocks are to be set.
     pub faketime: Option<&'a Path>,
     /// `cluster.encryption` at their first start; `None` for the default.

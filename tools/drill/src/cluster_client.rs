@@ -9,7 +9,7 @@ use replication::Encryption;
 use sdk::{Rest, cluster};
 use serde_json::{Value, json};
 
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The time within which all nodes must be up.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout of a status request. A paused node never responds.
@@ -100,6 +100,13 @@ impl ClusterClient {
             1 => NodeStatus::of_single_node(&get("state")?),
             _ => NodeStatus::of(&get("cluster")?),
         }
+    }
+
+    pub(crate) fn is_ready(&self, number: usize) -> bool {
+        let Ok(node) = self.node(number) else { return false };
+        node.with_timeout(REQUEST_TIMEOUT)
+            .get("/readyz")
+            .is_ok_and(|response| response.status == 200)
     }
 
     /// The time of the newest command that a node has executed, in milliseconds since 1970.

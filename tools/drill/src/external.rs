@@ -2,7 +2,7 @@
 //!
 //! ```toml
 //! token = "…"                # of the admin API
-//! symbol = "BTCUSDT"
+//! symbol = "BTCUSDT"         # or a list
 //! contract = "LTCUSDT.P"     # optional
 //!
 //! [[node]]
@@ -55,7 +55,7 @@ const COMMANDS: [&str; 9] =
 
 pub(super) struct ExternalCluster {
     client: ClusterClient,
-    symbol: String,
+    symbols: Vec<String>,
     contract: Option<String>,
     /// The commands of each node, by name.
     commands: Vec<Table>,
@@ -106,7 +106,8 @@ impl ExternalCluster {
             http.push(base.trim_end_matches('/').to_owned());
             commands.push(node.clone());
         }
-        let (token, symbol) = (text(all, "token")?.to_owned(), text(all, "symbol")?.to_owned());
+        let token = text(all, "token")?.to_owned();
+        let symbols = symbols(all)?;
         let client = ClusterClient { http, token };
         let ws = client.ws();
         let (first, ws) = (client.http.first(), ws.first());
@@ -119,7 +120,7 @@ impl ExternalCluster {
         let contract = contract.map(str::to_owned);
         Ok(ExternalCluster {
             client,
-            symbol,
+            symbols,
             contract,
             commands,
             venue,
@@ -204,6 +205,16 @@ fn text<'t>(table: &'t Table, name: &str) -> Result<&'t str> {
     table.get(name).and_then(Value::as_str).with_context(|| format!("there is no text `{name}`"))
 }
 
+/// `symbol` is one name, or a list.
+fn symbols(all: &Table) -> Result<Vec<String>> {
+    let Some(list) = all.get("symbol").and_then(Value::as_array).filter(|list| !list.is_empty())
+    else {
+        return Ok(vec![text(all, "symbol")?.to_owned()]);
+    };
+    let names: Option<_> = list.iter().map(|name| name.as_str().map(str::to_owned)).collect();
+    names.context("`symbol` must be a text, or a list of texts")
+}
+
 fn feed_addresses(section: &Value) -> Result<Addresses> {
     let section = section.as_table().context("it must be a table")?;
     check_keys(section, &["groups", "interface", "requests", "snapshots"])?;
@@ -257,7 +268,7 @@ impl DrillCluster for ExternalCluster {
 
     fn credentials(&mut self, count: usize) -> Result<Vec<Credentials>> {
         if self.assets.is_empty() {
-            self.assets = self.venue.symbols(std::slice::from_ref(&self.symbol))?.1;
+            self.assets = self.venue.symbols(&self.symbols)?.1;
         }
         let account = |trader: usize| self.venue.account(&format!("drill-{trader}"), &self.assets);
         let credentials = (0..count).map(account).collect::<Result<Vec<_>>>()?;
@@ -265,9 +276,13 @@ impl DrillCluster for ExternalCluster {
         Ok(credentials)
     }
 
-    fn symbol(&self) -> Result<LoadSymbol> {
-        let (mut symbols, _) = self.venue.symbols(std::slice::from_ref(&self.symbol))?;
-        symbols.pop().context("no symbol")
+    fn symbols(&self) -> Result<Vec<LoadSymbol>> {
+        let (found, _) = self.venue.symbols(&self.symbols)?;
+        for name in &self.symbols {
+            let is_found = found.iter().any(|symbol| symbol.symbol == *name);
+            ensure!(is_found, "the cluster has no symbol {name}: correct `symbol` in its file");
+        }
+        Ok(found)
     }
 
     fn contract(&self) -> Result<String, String> {

@@ -1,11 +1,11 @@
 //! The failover drill: runs nodes and traders, and injects one fault after another.
 
-use std::collections::BTreeSet;
 use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use load::failover::FailoverOptions;
 use replication::Encryption;
 
 use crate::check::{Finding, check};
@@ -22,13 +22,13 @@ use crate::ledger::Evidence;
 use crate::links::Traffic;
 use crate::mirror_check::MirrorCheck;
 use crate::options::Failover;
-use crate::requests::{OrderOutcome, Request, Requests};
+use crate::requests::Requests;
 use crate::roles::{Changes, RolePoller};
 use crate::scratch::Scratch;
-use crate::traders::{self, TraderOptions, Traders};
+use crate::traders::{self, Load, Traders};
 use crate::verdict::Check;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The time of undisturbed trading before each fault.
 const CALM: Duration = Duration::from_millis(400);
 /// On a busy machine that time is extended until its orders have been accepted, or this many of them.
@@ -41,6 +41,9 @@ const UNTIL_IT_IS_OVER_US: u64 = 3_600_000_000;
 const SETTLED_US: u64 = 1_000;
 /// The time within which all nodes must respond again.
 const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The time that the traders get after that to catch up with their schedule.
+const BACKLOG_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// One fault, from its start until full recovery. Times are microseconds since the start of the drill.
 #[derive(Debug, Clone)]
@@ -55,6 +58,10 @@ pub(super) struct Run {
     pub(super) first_us: u64,
     /// The time from the end of the fault to the first response to a later order.
     pub(super) return_us: u64,
+    /// The time from the fault until the killed node was ready again.
+    pub(super) ready_us: Option<u64>,
+    /// The traders were on schedule again when the run ended.
+    pub(super) has_caught_up: bool,
     pub(super) elections: u64,
     /// How far log time was ahead of the right time after a wrong clock.
     pub(super) ahead_ms: u64,
@@ -64,6 +71,7 @@ pub(super) struct Run {
 pub(super) struct Outcome {
     pub(super) runs: Vec<Run>,
     pub(super) requests: Requests,
+    pub(super) load: Load,
     pub(super) roles: Vec<Changes>,
     pub(super) findings: Vec<Finding>,
     /// Damage in the logs themselves.
@@ -89,7 +97,6 @@ pub(super) struct FailoverDrill<'a> {
     calm_orders: usize,
     runs: Vec<Run>,
     switches: Vec<Switch>,
-    epoch: Instant,
     signals: &'a Signals,
     scratch: Scratch,
 }
@@ -115,8 +122,16 @@ impl<'a> FailoverDrill<'a> {
                 let layout = scratch.layout(usize::from(args.nodes), chosen.faketime.as_deref());
                 let encryption = args.encrypt.then_some(Encryption::Required);
                 let mirrors = &mirror.flags();
+                let symbols = traders::symbols_for(args.load);
                 start(
-                    Layout { encryption, has_feed: true, has_fix: true, mirrors, ..layout },
+                    Layout {
+                        symbols,
+                        encryption,
+                        has_feed: true,
+                        has_fix: true,
+                        mirrors,
+                        ..layout
+                    },
                     check,
                 )?
             }
@@ -124,7 +139,9 @@ impl<'a> FailoverDrill<'a> {
         let client = cluster.client().clone();
         client.wait_for_all(&mut *check)?;
         mirror.wait_until_following(&client, check)?;
-        let (feed, symbol) = (cluster.feed(), cluster.symbol()?);
+        let feed = cluster.feed();
+        let symbols = cluster.symbols()?;
+        let symbol = symbols.first().context("no symbol")?;
         let drill = format!("drill{:x}", UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
         // The checks of the feed and of FIX each have an account of their own.
         let fix_ports = fix_check::ports(&*cluster)?;
@@ -145,11 +162,14 @@ impl<'a> FailoverDrill<'a> {
             Err(reason) => FixCheck::LeftOut(reason),
         };
         let futures = FuturesCheck::start(&*cluster, &drill)?;
-        let options = TraderOptions { drill, credentials, symbol, rate: args.load };
-        let epoch = Instant::now();
-        let role_poller = RolePoller::start(&client, epoch);
-        let traders = Traders::start(&client.ws(), &scratch.path, &options, epoch)?;
-        let (drill, runs) = (options.drill, Vec::new());
+        let traders = Traders::start(FailoverOptions {
+            nodes: client.ws(),
+            credentials,
+            symbols,
+            rate: args.load.into(),
+            name: drill.clone(),
+        })?;
+        let role_poller = RolePoller::start(&client, traders.epoch);
         let calm_orders = ((CALM * args.load).as_secs() as usize).min(CALM_ORDERS_MAX);
         let mut stage = FailoverDrill {
             traders,
@@ -162,9 +182,8 @@ impl<'a> FailoverDrill<'a> {
             client,
             drill,
             calm_orders,
-            runs,
+            runs: Vec::new(),
             switches: Vec::new(),
-            epoch,
             signals,
             scratch,
         };
@@ -177,7 +196,7 @@ impl<'a> FailoverDrill<'a> {
     }
 
     fn now_us(&self) -> u64 {
-        self.epoch.elapsed().as_micros() as u64
+        self.traders.now_us()
     }
 
     /// Injects a fault, heals it, and waits for full recovery.
@@ -192,22 +211,29 @@ impl<'a> FailoverDrill<'a> {
         self.fix.trade_on(fix_node, &mut interrupt_check(self.signals))?;
         let hurried_us =
             if self.cluster.acts_immediately() { HURRY_US } else { UNTIL_IT_IS_OVER_US };
-        self.traders.hurry(self.now_us() + hurried_us);
+        self.traders.probe_until(self.now_us() + hurried_us);
         thread::sleep(HURRY_BEFORE);
+        self.traders.send_burst(victim);
         let signal_us = self.now_us();
         match fault {
             Fault::Encryption => self.switch_encryption_on()?,
             _ => self.injector().inject(fault, leader, next)?,
         }
         let healed_us = self.now_us();
+        let mut ready_us = None;
+        if fault.kills() {
+            self.wait_until_ready(victim)?;
+            ready_us = Some(self.now_us() - signal_us);
+        }
         let leader = self.client.wait_for_all(interrupt_check(self.signals))?;
         self.wait_for_responses(healed_us)?;
-        self.traders.hurry(0);
+        self.traders.probe_until(0);
+        let has_caught_up = self.wait_for_backlog()?;
         let ahead_ms = if fault == Fault::Clock { self.log_time_ahead_ms(next)? } else { 0 };
         let elections = self.client.term(leader)?.saturating_sub(term);
         let ended_us = self.now_us();
         let first_us = self.failover_time_us(fault, signal_us, victim)?;
-        let later = accepted_after(&self.traders.requests, healed_us).map(|it| it.ended_us).min();
+        let later = self.traders.requests()?.accepted_after(healed_us).map(|it| it.ended_us).min();
         let return_us = later.map_or(0, |at_us| at_us.saturating_sub(healed_us));
         self.feed.compare_retransmissions()?;
         self.fix.trade_on(victim, &mut interrupt_check(self.signals))?;
@@ -221,6 +247,8 @@ impl<'a> FailoverDrill<'a> {
             ended_us,
             first_us,
             return_us,
+            ready_us,
+            has_caught_up,
             elections,
             ahead_ms,
         });
@@ -232,13 +260,36 @@ impl<'a> FailoverDrill<'a> {
         thread::sleep(CALM);
         loop {
             interrupt_check(self.signals)()?;
-            let accepted = accepted_after(self.traders.read()?, began_us).count();
+            let accepted = self.traders.requests()?.accepted_after(began_us).count();
             // Nodes that accept no orders are reported by the steps that follow.
             if accepted >= self.calm_orders || began.elapsed() > TIMEOUT {
                 return Ok(());
             }
             thread::sleep(POLL_INTERVAL);
         }
+    }
+
+    fn wait_until_ready(&self, node: usize) -> Result<()> {
+        let began = Instant::now();
+        while !self.client.is_ready(node) {
+            interrupt_check(self.signals)()?;
+            ensure!(began.elapsed() < TIMEOUT, "node {node} serves, but its /readyz fails");
+            thread::sleep(POLL_INTERVAL);
+        }
+        Ok(())
+    }
+
+    /// Returns false if the traders stay behind their schedule.
+    fn wait_for_backlog(&mut self) -> Result<bool> {
+        let began = Instant::now();
+        while !self.traders.is_on_schedule()? {
+            interrupt_check(self.signals)()?;
+            if began.elapsed() > BACKLOG_TIMEOUT {
+                return Ok(false);
+            }
+            thread::sleep(POLL_INTERVAL);
+        }
+        Ok(true)
     }
 
     fn injector(&mut self) -> FaultInjector<'_> {
@@ -277,7 +328,8 @@ impl<'a> FailoverDrill<'a> {
     fn failover_time_us(&mut self, fault: Fault, signal_us: u64, victim: usize) -> Result<u64> {
         let is_switch = fault == Fault::Encryption;
         let counts_all = is_switch || self.count() == 1;
-        let responses = accepted_after(self.traders.read()?, signal_us + SETTLED_US);
+        let requests = self.traders.requests()?;
+        let responses = requests.accepted_after(signal_us + SETTLED_US);
         let of_others = responses.filter(|it| counts_all || usize::from(it.node) != victim);
         let mut ends: Vec<u64> = of_others.map(|it| it.ended_us).collect();
         ends.sort_unstable();
@@ -292,10 +344,12 @@ impl<'a> FailoverDrill<'a> {
     fn wait_for_responses(&mut self, after_us: u64) -> Result<()> {
         let (began, count) = (Instant::now(), self.count());
         loop {
-            let requests = self.traders.read()?;
-            let nodes: BTreeSet<u8> =
-                accepted_after(requests, after_us).map(|it| it.node).collect();
-            let back = nodes.len();
+            let requests = self.traders.requests()?;
+            let is_back = |node: &usize| {
+                requests.accepted_after(after_us).any(|request| usize::from(request.node) == *node)
+            };
+            let back = (1..=count).filter(is_back).count();
+            drop(requests);
             if back == count {
                 return Ok(());
             }
@@ -330,7 +384,7 @@ impl<'a> FailoverDrill<'a> {
         } = self;
         // The last run's timeline would otherwise end in what looks like an outage.
         thread::sleep(CALM);
-        let requests = traders.finish()?;
+        let (requests, load) = traders.finish()?;
         let fix = fix.finish()?;
         let futures = futures.finish()?;
         let roles = role_poller.stop();
@@ -352,13 +406,6 @@ impl<'a> FailoverDrill<'a> {
         let Evidence { damages, commands, .. } = evidence;
         let checks =
             check_traffic(&switches).into_iter().chain([feed, fix, futures, mirror]).collect();
-        Ok((Outcome { runs, requests, roles, findings, damages, commands, checks }, scratch))
+        Ok((Outcome { runs, requests, load, roles, findings, damages, commands, checks }, scratch))
     }
-}
-
-/// The orders that were sent after `after_us` and accepted at once.
-pub(super) fn accepted_after(requests: &Requests, after_us: u64) -> impl Iterator<Item = &Request> {
-    let is_responded =
-        |it: &&Request| !it.was_unknown && matches!(it.outcome, OrderOutcome::Accepted { .. });
-    requests.since(after_us).filter(is_responded)
 }

@@ -100,6 +100,10 @@ impl Fault {
         Some(FailoverTarget { p50_us: p50_ms * 1_000, p99_us: p99_ms * 1_000 })
     }
 
+    pub(super) const fn kills(self) -> bool {
+        matches!(self, Fault::Kill | Fault::Follower | Fault::WipedDisk)
+    }
+
     /// Whether every node is restarted in turn.
     pub(super) const fn restarts_all(self) -> bool {
         matches!(self, Fault::RollingRestart | Fault::Encryption)

@@ -1,27 +1,60 @@
 //! The drill's orders as the nodes' logs record them.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use anyhow::{Context, Result};
-use inspect::replay::{Outcome, replay};
+use inspect::replay::replay;
 use inspect::verify::verify;
 use node::offline::Folder;
-use protocol::{Event, Records};
+use protocol::{Event, InstrumentId, Records};
 use store::segment::LogKind;
 
 use crate::fix_check::LoggedReports;
 use crate::futures_check::FuturesLog;
 use crate::mirror_check::MirrorLog;
-use crate::requests::OrderKey;
+use crate::requests::number_of;
+
+/// The order ids under which the traders' orders and cancels were executed.
+#[derive(Debug, Default, Clone)]
+pub(super) struct LoggedOrders {
+    /// By number; 0 for none.
+    first: Vec<u64>,
+    /// Further executions, each of which is a violation.
+    repeated: BTreeMap<usize, Vec<u64>>,
+}
+
+impl LoggedOrders {
+    pub(super) fn add(&mut self, number: usize, id: u64) {
+        if self.first.len() <= number {
+            self.first.resize(number + 1, 0);
+        }
+        match self.first[number] {
+            0 => self.first[number] = id,
+            _ => self.repeated.entry(number).or_default().push(id),
+        }
+    }
+
+    pub(super) fn ids_of(&self, number: usize) -> impl Iterator<Item = u64> {
+        let first = self.first.get(number).filter(|id| **id != 0);
+        first.into_iter().chain(self.repeated.get(&number).into_iter().flatten()).copied()
+    }
+
+    pub(super) fn has(&self, number: usize) -> bool {
+        self.ids_of(number).next().is_some()
+    }
+}
 
 /// The orders that one node has executed.
 #[derive(Debug, Default, Clone)]
 pub(super) struct Ledger {
-    /// The order ids under which each client order id was accepted. More than one is a violation.
-    pub(super) orders: HashMap<OrderKey, Vec<u64>>,
-    /// The ids of all trades.
-    pub(super) trades: BTreeSet<u64>,
+    pub(super) orders: LoggedOrders,
+    pub(super) instruments: BTreeMap<String, InstrumentId>,
+    /// The ids of each instrument's trades.
+    pub(super) trades: BTreeMap<InstrumentId, Vec<u64>>,
+    /// The last command that has events.
+    last_command: u64,
     pub(super) fix_reports: LoggedReports,
     pub(super) futures: FuturesLog,
     pub(super) mirror: MirrorLog,
@@ -41,6 +74,7 @@ impl Ledger {
         }
         let mut failed = None;
         Folder::open(data)?.scan(LogKind::Events, &mut |frame| {
+            ledger.last_command = frame.header.last_sequence;
             if let Err(error) = ledger.take(frame.payload, drill) {
                 failed.get_or_insert(error);
             }
@@ -57,23 +91,41 @@ impl Ledger {
             self.fix_reports.observe(&event);
             self.futures.observe(&event);
             self.mirror.observe(&event);
-            if let Event::Trade(trade) = &event {
-                self.trades.insert(trade.trade.0);
-            }
-            if let Event::OrderAccepted(accepted) = event
-                && let Some(name) =
-                    OrderKey::parse(drill, accepted.request.client_order_id.as_str())
-            {
-                self.orders.entry(name).or_default().push(accepted.order.0);
+            let (client_order_id, order) = match &event {
+                Event::OrderAccepted(accepted) => {
+                    (&accepted.request.client_order_id, accepted.order)
+                }
+                Event::OrderClosed(closed) => (&closed.cancel_client_order_id, closed.order),
+                Event::Trade(trade) => {
+                    self.trades.entry(trade.instrument).or_default().push(trade.trade.0);
+                    continue;
+                }
+                Event::InstrumentDefined(defined) => {
+                    self.instruments
+                        .insert(defined.definition.symbol.to_string(), defined.instrument);
+                    continue;
+                }
+                _ => continue,
+            };
+            if let Some(number) = number_of(drill, client_order_id.as_str()) {
+                self.orders.add(number, order.0);
             }
         }
         Ok(())
     }
 }
 
-/// The outcome of replaying a log up to command `to`, or up to its valid end.
-fn outcome(data: &Path, to: u64) -> Result<Outcome> {
-    replay(data, to, true, &mut Vec::new()).with_context(|| data.display().to_string())
+/// Reads all folders side by side.
+fn read_each<T: Send>(
+    folders: &[PathBuf],
+    read: impl Fn(&Path) -> Result<T> + Sync,
+) -> Result<Vec<T>> {
+    let read = |folder: &PathBuf| read(folder).with_context(|| folder.display().to_string());
+    thread::scope(|scope| {
+        let threads =
+            Vec::from_iter(folders.iter().map(|folder| scope.spawn(move || read(folder))));
+        threads.into_iter().map(|thread| thread.join().expect("reading does not panic")).collect()
+    })
 }
 
 /// The logs of all nodes.
@@ -88,8 +140,7 @@ pub(super) struct Evidence {
 impl Evidence {
     /// Reads the data folder of each node.
     pub(super) fn read(folders: &[PathBuf], drill: &str) -> Result<Evidence> {
-        let ledgers = folders.iter().map(|it| Ledger::read(it, drill));
-        let ledgers: Vec<Ledger> = ledgers.collect::<Result<_>>()?;
+        let ledgers = read_each(folders, |folder| Ledger::read(folder, drill))?;
         let mut damages = Vec::new();
         for (ledger, number) in ledgers.iter().zip(1..).filter(|(it, _)| !it.damage.is_empty()) {
             damages.push(format!("the logs of node {number} are damaged: {}", ledger.damage));
@@ -98,14 +149,10 @@ impl Evidence {
             return Ok(Evidence { ledgers, damages, commands: 0 });
         }
         // The nodes may have stopped at different commands, so they are compared at the last one that all have.
-        let ends: Vec<Outcome> =
-            folders.iter().map(|it| outcome(it, u64::MAX)).collect::<Result<_>>()?;
-        let commands = ends.iter().map(|it| it.sequence).min().unwrap_or(0);
-        let hash = |(end, folder): (&Outcome, &PathBuf)| match end.sequence == commands {
-            true => Ok(end.events_hash),
-            false => Ok(outcome(folder, commands)?.events_hash),
-        };
-        let hashes: Vec<u64> = ends.iter().zip(folders).map(hash).collect::<Result<_>>()?;
+        let commands = ledgers.iter().map(|ledger| ledger.last_command).min().unwrap_or(0);
+        let hashes = read_each(folders, |folder| {
+            Ok(replay(folder, commands, true, &mut Vec::new())?.events_hash)
+        })?;
         for node in outliers(&hashes) {
             damages.push(format!("the events of node {node} differ from those of the others"));
         }

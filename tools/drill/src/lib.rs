@@ -2,16 +2,15 @@
 //!
 //! ```text
 //! traders ──orders──▶ its own nodes ◀──▶ links that can be cut
-//!    │ each order before it is sent,          │ kill -9, SIGSTOP, leadership transfer
-//!    ▼ each response before it counts         ▼
-//!  their files ────────▶ check ◀──────── the logs of all nodes
+//!    │ each order                             │ kill -9, SIGSTOP, leadership transfer
+//!    ▼ and each response                      ▼
+//!  requests ───────────▶ check ◀──────── the logs of all nodes
 //! ```
 //!
-//! The check trusts only the traders' files and the nodes' logs. An ITCH receiver checks the feed meanwhile,
+//! The check trusts only the traders' responses and the nodes' logs. An ITCH receiver checks the feed meanwhile,
 //! a FIX trader its session, a futures trader its positions, and a mock venue its mirror.
 
 mod audit;
-mod audited;
 mod bot;
 mod bot_verdict;
 mod check;
@@ -39,6 +38,7 @@ mod setup;
 mod standby;
 mod tap;
 mod traders;
+mod unknown_orders;
 mod verdict;
 
 use std::io::Write;
@@ -102,12 +102,13 @@ pub fn failover(
     eprintln!("drill: comparing the logs with the traders' responses");
     let (outcome, mut scratch) = drill.end()?;
     let is_interrupted = outcome.runs.len() < chosen.faults.len() * args.runs as usize;
-    let report =
-        Report { left_out: chosen.left_out, is_interrupted, ..Report::of(&outcome, args.busy > 0) };
+    let mut report = Report { is_interrupted, ..Report::of(&outcome, args.busy > 0) };
+    report.left_out.extend(chosen.left_out);
     scratch.is_kept = !report.has_kept_guarantees();
     write!(out, "{}", report::table(&report, args.aims))?;
     if scratch.is_kept {
-        writeln!(out, "logs and traders' files: {}", scratch.path.display())?;
+        outcome.requests.write_to(&scratch.path)?;
+        writeln!(out, "logs and orders.csv: {}", scratch.path.display())?;
     }
     for file in &args.report {
         report::write(&report, file, args.aims)?;

@@ -76,9 +76,9 @@ pub struct Failover {
     /// Start the nodes with encrypted links
     #[arg(long, conflicts_with = "cluster")]
     pub encrypt: bool,
-    /// Orders per second, over all clients
+    /// Orders and cancels per second, over all clients
     #[arg(long, value_name = "RATE", default_value_t = 1_000)]
-    #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub load: u32,
     /// Number of busy loops that compete with the nodes for CPU
     #[arg(long, value_name = "LOOPS", default_value_t = 0)]
@@ -87,7 +87,8 @@ pub struct Failover {
     /// Write a drill report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
     #[arg(long, value_name = "FILE")]
     pub report: Vec<ReportFile>,
-    /// Show the targets for recovery times, and exit with 1 if one is exceeded
+    /// Show the targets for recovery times, and exit with 1 if one is exceeded or --load is not
+    /// reached
     #[arg(long)]
     pub aims: bool,
 }
@@ -101,9 +102,9 @@ pub struct DrillStandby {
     #[arg(long, value_name = "MS", default_value_t = 150)]
     #[arg(value_parser = clap::value_parser!(u64).range(0..=500))]
     pub delay: u64,
-    /// Orders per second, over all clients
+    /// Orders and cancels per second, over all clients
     #[arg(long, value_name = "RATE", default_value_t = 1_000)]
-    #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub load: u32,
     /// Write a drill report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
     #[arg(long, value_name = "FILE")]

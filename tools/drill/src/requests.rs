@@ -1,144 +1,205 @@
-//! The orders that the traders recorded in their files, merged into one entry per order.
+//! The orders and cancels that the traders have sent, with their outcomes.
 
 use std::fs::File;
-use std::io::Read;
-use std::path::PathBuf;
+use std::io::{self, BufWriter, Write};
+use std::ops::Range;
+use std::path::Path;
 
-use crate::audited::{AuditEntry, AuditEvent};
-use anyhow::{Context, Result, bail};
+use load::failover::{OrderEvent, OrderResult};
+
+/// The table grows in blocks, because copying millions of orders would delay the traders.
+const BLOCK_LENGTH: usize = 1 << 16;
+/// A cancel gets this code if its order was filled first.
+const CODE_ALREADY_CLOSED: i32 = -2011;
 
 /// The outcome of an order as its trader knows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum OrderOutcome {
-    /// Still in flight.
-    InFlight,
+    /// According to its response, or to a later query.
     Accepted {
         order: u64,
     },
     /// Reported as not executed.
-    Rejected,
-    /// No response arrived, and the query for the order has not been resolved yet.
+    Rejected {
+        code: i32,
+    },
     Unknown,
 }
 
-/// An order as its trader saw it.
+/// How a trader's wait for a response has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Completion {
+    InFlight,
+    Response,
+    /// The node closed the connection.
+    Closed,
+    /// The node was silent, or responded that the outcome is unknown.
+    Timeout,
+}
+
+/// An order or a cancel as its trader saw it. Times count from the start of the drill.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Request {
+    /// Its time in the schedule.
+    pub(super) due_us: u64,
     pub(super) sent_us: u64,
-    /// The time of the first response, or of the timeout.
     pub(super) ended_us: u64,
     /// The node to which it was sent, from 1.
     pub(super) node: u8,
-    /// No response arrived, so the trader queried the order.
-    pub(super) was_unknown: bool,
+    pub(super) is_cancel: bool,
+    pub(super) completion: Completion,
     pub(super) outcome: OrderOutcome,
 }
 
-/// The orders of all traders, by trader and number.
+const _: () =
+    assert!(size_of::<Request>() <= 48, "five million must fit into a quarter of a gigabyte");
+
+impl Request {
+    pub(super) fn has_response(&self) -> bool {
+        self.completion == Completion::Response
+    }
+
+    /// Whether its own response has accepted it.
+    pub(super) fn is_accepted(&self) -> bool {
+        self.has_response() && matches!(self.outcome, OrderOutcome::Accepted { .. })
+    }
+
+    /// The error code of its response. A cancel that comes too late is a part of normal trading, and has none.
+    pub(super) fn rejection(&self) -> Option<i32> {
+        let OrderOutcome::Rejected { code } = self.outcome else { return None };
+        (self.has_response() && code != CODE_ALREADY_CLOSED).then_some(code)
+    }
+
+    /// It includes the time for which the order could not be sent.
+    pub(super) fn latency_us(&self) -> u64 {
+        self.ended_us.saturating_sub(self.due_us)
+    }
+}
+
+/// By number, which is the order in which they were sent.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
-    traders: Vec<Vec<Request>>,
+    blocks: Vec<Vec<Request>>,
+    count: usize,
 }
 
 impl Requests {
-    /// Adds a line of a trader's file. Fails if a trader could not have written it.
-    pub(super) fn add(&mut self, trader: usize, note: &AuditEntry) -> Result<()> {
-        if self.traders.len() <= trader {
-            self.traders.resize_with(trader + 1, Vec::new);
+    pub(super) fn add(&mut self, event: &OrderEvent) {
+        match *event {
+            OrderEvent::Sent { number, node, due_ns, sent_ns, is_cancel } => {
+                assert_eq!(number as usize, self.count, "each order is sent once");
+                self.push(Request {
+                    due_us: due_ns / 1_000,
+                    sent_us: sent_ns / 1_000,
+                    ended_us: 0,
+                    node: node as u8 + 1,
+                    is_cancel,
+                    completion: Completion::InFlight,
+                    outcome: OrderOutcome::Unknown,
+                });
+            }
+            OrderEvent::Ended { number, at_ns, result } => {
+                let request = self.get_mut(number as usize);
+                request.ended_us = at_ns / 1_000;
+                request.completion = Completion::Response;
+                match result {
+                    OrderResult::Accepted { order } => {
+                        request.outcome = OrderOutcome::Accepted { order }
+                    }
+                    OrderResult::Rejected { code } => {
+                        request.outcome = OrderOutcome::Rejected { code: code as i32 }
+                    }
+                    OrderResult::Unknown(order) if order.is_closed => {
+                        request.completion = Completion::Closed
+                    }
+                    OrderResult::Unknown(_) => request.completion = Completion::Timeout,
+                }
+            }
         }
-        let orders = &mut self.traders[trader];
-        let number = note.number as usize;
-        let at_us = note.at_us();
-        if note.event == AuditEvent::Sent {
-            // Numbers begin with 1, and none is sent twice.
-            anyhow::ensure!(number == orders.len() + 1, "order {number} of trader {trader} again");
-            let node = u8::try_from(note.node + 1)?;
-            let outcome = OrderOutcome::InFlight;
-            orders.push(Request { sent_us: at_us, ended_us: 0, node, was_unknown: false, outcome });
-            return Ok(());
+    }
+
+    pub(super) fn push(&mut self, request: Request) {
+        if self.count.is_multiple_of(BLOCK_LENGTH) {
+            self.blocks.push(Vec::with_capacity(BLOCK_LENGTH));
         }
-        let order = number.checked_sub(1).and_then(|at| orders.get_mut(at));
-        let order = order.with_context(|| format!("no order {number} of trader {trader}"))?;
-        if order.ended_us == 0 {
-            order.ended_us = at_us;
-        }
-        order.outcome = match note.event {
-            AuditEvent::Accepted { order } => OrderOutcome::Accepted { order },
-            AuditEvent::Rejected { .. } | AuditEvent::Absent => OrderOutcome::Rejected,
-            AuditEvent::Unknown => OrderOutcome::Unknown,
-            AuditEvent::Sent => bail!("sent twice"),
+        self.blocks[self.count / BLOCK_LENGTH].push(request);
+        self.count += 1;
+    }
+
+    pub(super) const fn count(&self) -> usize {
+        self.count
+    }
+
+    pub(super) fn get(&self, number: usize) -> &Request {
+        &self.blocks[number / BLOCK_LENGTH][number % BLOCK_LENGTH]
+    }
+
+    pub(super) fn get_mut(&mut self, number: usize) -> &mut Request {
+        &mut self.blocks[number / BLOCK_LENGTH][number % BLOCK_LENGTH]
+    }
+
+    pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = &Request> {
+        self.blocks.iter().flatten()
+    }
+
+    /// The numbers of the orders that were sent in this time.
+    pub(super) fn sent_in(&self, time_us: Range<u64>) -> Range<usize> {
+        let sent_before = |us: u64| {
+            self.blocks
+                .iter()
+                .map(|block| block.partition_point(|request| request.sent_us < us))
+                .sum()
         };
-        order.was_unknown |= note.event == AuditEvent::Unknown;
-        Ok(())
+        sent_before(time_us.start)..sent_before(time_us.end)
     }
 
-    /// All orders, each with its trader and number.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (OrderKey, &Request)> {
-        self.traders.iter().enumerate().flat_map(|(trader, orders)| {
-            let name = move |number| OrderKey { trader: trader as u32, number };
-            orders.iter().zip(1..).map(move |(order, number)| (name(number), order))
-        })
+    /// The orders that were sent from this time on and accepted by their responses, the newest first.
+    pub(super) fn accepted_after(&self, sent_us: u64) -> impl Iterator<Item = &Request> {
+        let later = self.iter().rev().take_while(move |request| request.sent_us >= sent_us);
+        later.filter(|request| request.is_accepted())
     }
 
-    /// The orders that were sent at or after `sent_us`.
-    pub(super) fn since(&self, sent_us: u64) -> impl Iterator<Item = &Request> {
-        let is_later = move |it: &&Request| it.sent_us >= sent_us;
-        self.traders.iter().flat_map(move |orders| orders.iter().rev().take_while(is_later))
-    }
-}
-
-/// The trader and number in a client order id, which is `DRILL-TRADER-NUMBER`. Each drill on the same logs
-/// has its own `DRILL`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct OrderKey {
-    pub(super) trader: u32,
-    pub(super) number: u32,
-}
-
-impl OrderKey {
-    /// Returns `None` if the id does not belong to this drill.
-    pub(super) fn parse(drill: &str, client_order_id: &str) -> Option<OrderKey> {
-        let name = client_order_id.strip_prefix(drill)?.strip_prefix('-')?;
-        let (trader, number) = name.split_once('-')?;
-        Some(OrderKey { trader: trader.parse().ok()?, number: number.parse().ok()? })
-    }
-}
-
-impl std::fmt::Display for OrderKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} of trader {}", self.number, self.trader)
-    }
-}
-
-/// Reads a trader's file while it grows.
-pub(super) struct FileTail {
-    trader: usize,
-    path: PathBuf,
-    file: Option<File>,
-    /// The start of an incomplete line.
-    rest: String,
-}
-
-impl FileTail {
-    pub(super) fn new(trader: usize, path: PathBuf) -> FileTail {
-        FileTail { trader, path, file: None, rest: String::new() }
-    }
-
-    /// Adds the lines that were written since the last call.
-    pub(super) fn read(&mut self, requests: &mut Requests) -> Result<()> {
-        let what = || format!("cannot read {}", self.path.display());
-        let file = match &mut self.file {
-            Some(file) => file,
-            None => self.file.insert(File::open(&self.path).with_context(what)?),
-        };
-        file.read_to_string(&mut self.rest).with_context(what)?;
-        let complete_length = self.rest.rfind('\n').map_or(0, |end| end + 1);
-        for line in self.rest[..complete_length].lines() {
-            let note =
-                AuditEntry::parse(line).with_context(|| format!("not a trader's line: {line}"))?;
-            requests.add(self.trader, &note)?;
+    /// Writes `orders.csv` into this folder.
+    pub(super) fn write_to(&self, folder: &Path) -> io::Result<()> {
+        let mut file = BufWriter::new(File::create(folder.join("orders.csv"))?);
+        writeln!(
+            file,
+            "number,node,is_cancel,due_us,sent_us,ended_us,completion,order_id,error_code"
+        )?;
+        for (number, request) in self.iter().enumerate() {
+            let Request { due_us, sent_us, ended_us, node, is_cancel, completion, outcome } =
+                request;
+            write!(
+                file,
+                "{number},{node},{is_cancel},{due_us},{sent_us},{ended_us},{completion:?},"
+            )?;
+            match outcome {
+                OrderOutcome::Accepted { order } => writeln!(file, "{order},")?,
+                OrderOutcome::Rejected { code } => writeln!(file, ",{code}")?,
+                OrderOutcome::Unknown => writeln!(file, ",")?,
+            }
         }
-        self.rest.drain(..complete_length);
-        Ok(())
+        file.flush()
+    }
+}
+
+/// The number in a client order id `DRILL-NUMBER`. `None` if the id is not of this drill's traders.
+pub(super) fn number_of(drill: &str, client_order_id: &str) -> Option<usize> {
+    client_order_id.strip_prefix(drill)?.strip_prefix('-')?.parse().ok()
+}
+
+#[cfg(test)]
+impl Request {
+    /// An order to node 1 that was sent on time and got a response.
+    pub(super) fn example(time_us: Range<u64>, outcome: OrderOutcome) -> Request {
+        Request {
+            due_us: time_us.start,
+            sent_us: time_us.start,
+            ended_us: time_us.end,
+            node: 1,
+            is_cancel: false,
+            completion: Completion::Response,
+            outcome,
+        }
     }
 }

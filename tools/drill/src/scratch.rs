@@ -34,6 +34,7 @@ impl Scratch {
             folder: &self.path,
             shared: &self.shared,
             count,
+            symbols: 1,
             faketime,
             encryption: None,
             has_feed: false,

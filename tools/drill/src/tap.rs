@@ -28,6 +28,8 @@ struct Recorded {
     entries: Vec<Entry>,
     connections: u64,
     has_gap: bool,
+    /// The number of requests that place or amend orders.
+    order_requests: u64,
 }
 
 impl Recorder {
@@ -38,6 +40,10 @@ impl Recorder {
     /// Appends the entries that `record` lacks.
     pub(super) fn update(&self, record: &mut Vec<Entry>) {
         record.extend_from_slice(self.lock().entries.get(record.len()..).unwrap_or_default());
+    }
+
+    pub(super) fn order_requests(&self) -> u64 {
+        self.lock().order_requests
     }
 
     /// Whether some traffic could not be recorded.
@@ -135,7 +141,11 @@ impl Tap {
 
     fn request(&self, method: &str, mut params: Params) -> u64 {
         params.retain(|name, _| name != "signature" && name != "apiKey");
-        self.add(Kind::Request(Request { method: method.to_owned(), params, api: None }))
+        let request = Request { method: method.to_owned(), params, api: None };
+        let is_order = request.sends_order();
+        let number = self.add(Kind::Request(request));
+        self.recorder.lock().order_requests += u64::from(is_order);
+        number
     }
 
     fn respond(&self, request: u64, status: u16, body: Value) {

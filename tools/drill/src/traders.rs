@@ -1,147 +1,265 @@
-//! The traders of a drill, each on its own thread, and the orders that they have recorded so far.
+//! The traders of a drill: the thread of the load generator, and the orders that it has sent so far.
 
-use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use crate::audited::{AuditedTraderError, AuditedTraderOptions, trade};
-use anyhow::{Context, Result, anyhow, ensure};
-use load::LoadSymbol;
-use sdk::Credentials;
+use anyhow::{Context, Result, anyhow, bail};
+use load::LoadError;
+use load::failover::{FailoverLoad, FailoverOptions, OrderEvent, OrderResult};
 
-use crate::requests::{FileTail, Requests};
+use crate::requests::Requests;
+use crate::unknown_orders::UnknownOrders;
 
 /// Two, so that orders from the same node also match each other.
 const TRADERS_PER_NODE: usize = 2;
-
-/// A node with a wrong clock rejects a logon with this code.
-const WRONG_TIMESTAMP: i64 = -1021;
-/// A trader that was rejected for its timestamp starts again after this time.
-const RESTART_PAUSE: Duration = Duration::from_millis(250);
-
-/// The file of each trader, by its number.
-type FileTails = Arc<Mutex<Vec<FileTail>>>;
-
-pub(super) struct Traders {
-    threads: Vec<JoinHandle<Result<(), AuditedTraderError>>>,
-    stop: Arc<AtomicBool>,
-    hurry_until_us: Arc<AtomicU64>,
-    tails: FileTails,
-    pub(super) requests: Requests,
-}
+/// Above this rate, the drill's own nodes have the specified number of symbols.
+const ONE_SYMBOL_RATE_MAX: u32 = 2_000;
+const SYMBOLS: usize = 100;
+/// The sleep between two polls. Without orders in flight it may be longer.
+const POLL_INTERVAL: Duration = Duration::from_micros(250);
+const IDLE_INTERVAL: Duration = Duration::from_millis(1);
+/// Around a fault each node gets an extra order this often, unless it has more than so many in flight.
+const PROBE_INTERVAL_US: u64 = 1_000;
+const PROBES_IN_FLIGHT_MAX: u64 = 3;
+/// The extra orders that a node gets just before a fault.
+const BURST_ORDERS: u64 = 16;
+/// An order is late if its response comes this long after its time in the schedule.
+pub(super) const LATE_US: u64 = 100_000;
+/// A rate counts as reached if the traders end at most this far behind their schedule, or by 1 % of its length.
+const BEHIND_MAX_US: u64 = 250_000;
 
 pub const fn count(nodes: usize) -> usize {
     nodes * TRADERS_PER_NODE
 }
 
-/// The accounts, symbol and order rate of the traders.
-pub(super) struct TraderOptions {
-    /// The first part of all client order ids.
-    pub(super) drill: String,
-    /// One key for each trader.
-    pub(super) credentials: Vec<Credentials>,
-    pub(super) symbol: LoadSymbol,
-    /// Orders per second of all traders together.
-    pub(super) rate: u32,
+pub(super) const fn symbols_for(rate: u32) -> usize {
+    if rate > ONE_SYMBOL_RATE_MAX { SYMBOLS } else { 1 }
+}
+
+/// The load of a whole drill, in orders per second.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Load {
+    pub(crate) requested: u64,
+    pub(crate) reached: u64,
+    pub(crate) is_reached: bool,
+    pub(crate) symbols: usize,
+}
+
+impl Load {
+    fn of(options: &FailoverOptions, completed: u64, elapsed_us: u64) -> Load {
+        let behind_us = elapsed_us.saturating_sub((completed + 1) * 1_000_000 / options.rate);
+        Load {
+            requested: options.rate,
+            reached: completed * 1_000_000 / elapsed_us.max(1),
+            is_reached: behind_us <= BEHIND_MAX_US.max(elapsed_us / 100),
+            symbols: options.symbols.len(),
+        }
+    }
+
+    /// A phrase for the verdict, if the rate was not reached.
+    pub(crate) fn shortfall(&self) -> Option<String> {
+        let Load { requested, reached, is_reached, .. } = self;
+        (!is_reached)
+            .then(|| format!("the load was only {reached} orders a second, not {requested}"))
+    }
+}
+
+#[derive(Default)]
+struct Shared {
+    requests: Mutex<Requests>,
+    stop: AtomicBool,
+    probe_until_us: AtomicU64,
+    /// The node that is to get a burst, from 1. It is 0 again when that is sent.
+    burst_node: AtomicUsize,
+}
+
+impl Shared {
+    fn requests(&self) -> MutexGuard<'_, Requests> {
+        self.requests.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+pub(super) struct Traders {
+    /// All times of a drill count from here.
+    pub(super) epoch: Instant,
+    shared: Arc<Shared>,
+    thread: Option<JoinHandle<Result<Load, LoadError>>>,
 }
 
 impl Traders {
-    pub(super) fn start(
-        ws: &[String],
-        folder: &Path,
-        trader_options: &TraderOptions,
-        epoch: Instant,
-    ) -> Result<Traders> {
-        let count = trader_options.credentials.len();
-        let (stop, mut threads) = (Arc::new(AtomicBool::new(false)), Vec::new());
-        let (hurry_until_us, tails) = (Arc::new(AtomicU64::new(0)), FileTails::default());
-        for (trader, credentials) in trader_options.credentials.iter().enumerate() {
-            let options = AuditedTraderOptions {
-                nodes: ws.to_vec(),
-                home: trader % ws.len(),
-                credentials: credentials.clone(),
-                symbol: trader_options.symbol.clone(),
-                name: trader_options.drill.clone(),
-                file: PathBuf::new(),
-                interval: Duration::from_secs(1) * u32::try_from(count)?
-                    / trader_options.rate.max(1),
-                epoch,
-                // One trader on each node is enough to see when the node responds.
-                fast_until_us: match trader < ws.len() {
-                    true => Arc::clone(&hurry_until_us),
-                    false => Arc::default(),
-                },
-            };
-            let stopped = Arc::clone(&stop);
-            let (folder, tails) = (folder.to_owned(), Arc::clone(&tails));
-            let run = move || keep_trading(&options, &folder, &tails, &stopped);
-            threads.push(thread::Builder::new().name(format!("trader-{trader}")).spawn(run)?);
-        }
-        let requests = Requests::default();
-        Ok(Traders { threads, stop, hurry_until_us, tails, requests })
+    pub(super) fn start(options: FailoverOptions) -> Result<Traders> {
+        let load = FailoverLoad::open(&options).context("the traders cannot start")?;
+        let epoch = load.epoch();
+        let shared = Arc::new(Shared::default());
+        let of_thread = Arc::clone(&shared);
+        let thread = thread::Builder::new().name("traders".to_owned());
+        let thread = thread.spawn(move || trade(load, &options, &of_thread))?;
+        Ok(Traders { epoch, shared, thread: Some(thread) })
     }
 
-    /// Makes one trader on each node send more often until `until_us`.
-    pub(super) fn hurry(&self, until_us: u64) {
-        self.hurry_until_us.store(until_us, Ordering::Release);
+    pub(super) fn now_us(&self) -> u64 {
+        self.epoch.elapsed().as_micros() as u64
     }
 
-    /// Adds the orders that they have recorded since the last call.
-    pub(super) fn read(&mut self) -> Result<&Requests> {
-        let failed = self.threads.iter().any(JoinHandle::is_finished);
-        ensure!(!failed || self.stop.load(Ordering::Acquire), "a trader gave up");
-        for follower in self.tails.lock().unwrap_or_else(PoisonError::into_inner).iter_mut() {
-            follower.read(&mut self.requests)?;
-        }
-        Ok(&self.requests)
+    /// Sends extra orders to each node until then, so that the end of an outage is seen at any rate.
+    pub(super) fn probe_until(&self, until_us: u64) {
+        self.shared.probe_until_us.store(until_us, Ordering::Release);
     }
 
-    /// Waits until they know the outcome of each order.
-    pub(super) fn finish(mut self) -> Result<Requests> {
-        self.stop.store(true, Ordering::Release);
-        for thread in self.threads.drain(..) {
-            let ended = thread.join().map_err(|_| anyhow!("a trader panicked"))?;
-            ended.context("a trader gave up")?;
+    /// Returns as soon as extra orders are on their way to this node, so that a fault meets them in flight.
+    pub(super) fn send_burst(&self, node: usize) {
+        self.shared.burst_node.store(node, Ordering::Release);
+        while self.shared.burst_node.load(Ordering::Acquire) != 0 && self.is_running() {
+            thread::sleep(Duration::from_micros(20));
         }
-        self.read()?;
-        Ok(std::mem::take(&mut self.requests))
     }
-}
 
-/// Trades until `stop`. A trader gives up when a node rejects its logon, which one with a wrong clock
-/// does. It then starts again under a new number, because it never uses a client order id twice.
-fn keep_trading(
-    template: &AuditedTraderOptions,
-    folder: &Path,
-    tails: &FileTails,
-    stop: &AtomicBool,
-) -> Result<(), AuditedTraderError> {
-    let enlist = || -> std::io::Result<AuditedTraderOptions> {
-        let mut all = tails.lock().unwrap_or_else(PoisonError::into_inner);
-        let (trader, name) = (all.len(), format!("{}-{}", template.name, all.len()));
-        let file = folder.join(format!("{name}.txt"));
-        std::fs::File::create(&file)?;
-        all.push(FileTail::new(trader, file.clone()));
-        Ok(AuditedTraderOptions { name, file, ..template.clone() })
-    };
-    let mut options = enlist().map_err(AuditedTraderError::File)?;
-    loop {
-        match trade(options.clone(), stop) {
-            Err(AuditedTraderError::Rejected(sdk::SocketError::Rejected(rejection)))
-                if rejection.code == Some(WRONG_TIMESTAMP) => {}
-            ended => return ended,
+    fn is_running(&self) -> bool {
+        self.thread.as_ref().is_some_and(|thread| !thread.is_finished())
+    }
+
+    /// The orders so far. The traders go on while the lock is held.
+    pub(super) fn requests(&mut self) -> Result<MutexGuard<'_, Requests>> {
+        if !self.is_running() {
+            self.join()?;
+            bail!("the traders have stopped");
         }
-        if options.file.metadata().map_err(AuditedTraderError::File)?.len() > 0 {
-            options = enlist().map_err(AuditedTraderError::File)?;
-        }
-        thread::sleep(RESTART_PAUSE);
+        Ok(self.shared.requests())
+    }
+
+    /// Whether all of the newest responses came in time.
+    pub(super) fn is_on_schedule(&mut self) -> Result<bool> {
+        let requests = self.requests()?;
+        let newest_us = requests.accepted_after(0).next().map_or(0, |request| request.sent_us);
+        let mut recent = requests.accepted_after(newest_us.saturating_sub(LATE_US));
+        Ok(recent.all(|request| request.latency_us() <= LATE_US))
+    }
+
+    /// Stops sending, and waits until they know the outcome of each order.
+    pub(super) fn finish(mut self) -> Result<(Requests, Load)> {
+        self.shared.stop.store(true, Ordering::Release);
+        let load = self.join()?;
+        Ok((std::mem::take(&mut *self.shared.requests()), load))
+    }
+
+    fn join(&mut self) -> Result<Load> {
+        let thread = self.thread.take().context("the traders have stopped")?;
+        thread.join().map_err(|_| anyhow!("the traders panicked"))?.context("a trader gave up")
     }
 }
 
 impl Drop for Traders {
     fn drop(&mut self) {
-        self.stop.store(true, Ordering::Release);
+        self.shared.stop.store(true, Ordering::Release);
+    }
+}
+
+fn trade(
+    mut load: FailoverLoad,
+    options: &FailoverOptions,
+    shared: &Shared,
+) -> Result<Load, LoadError> {
+    let epoch = load.epoch();
+    let now_us = || epoch.elapsed().as_micros() as u64;
+    let (unknown, receiver) = mpsc::channel();
+    let unknown_orders = UnknownOrders::new(options.clone(), epoch);
+    let queries = thread::spawn(move || unknown_orders.resolve(&receiver));
+    let record = |load: &mut FailoverLoad, requests: &mut Requests| {
+        for event in load.events.drain(..) {
+            requests.add(&event);
+            if let OrderEvent::Ended { number, result: OrderResult::Unknown(order), .. } = event {
+                // The receiver outlives this sender.
+                let _ = unknown.send((number as usize, order));
+            }
+        }
+    };
+    let mut probe_at_us = 0;
+    while !shared.stop.load(Ordering::Acquire) {
+        load.send_due();
+        if (probe_at_us..shared.probe_until_us.load(Ordering::Acquire)).contains(&now_us()) {
+            probe_at_us = now_us() + PROBE_INTERVAL_US;
+            (0..options.nodes.len())
+                .for_each(|node| load.send_extra(node, 1, PROBES_IN_FLIGHT_MAX));
+        }
+        if let node @ 1.. = shared.burst_node.load(Ordering::Acquire) {
+            load.send_extra(node - 1, BURST_ORDERS, u64::MAX);
+            shared.burst_node.store(0, Ordering::Release);
+        }
+        let idle_time = if load.in_flight() == 0 { load.idle_time() } else { Duration::ZERO };
+        thread::sleep(idle_time.clamp(POLL_INTERVAL, IDLE_INTERVAL));
+        load.poll()?;
+        if let Ok(mut requests) = shared.requests.try_lock() {
+            record(&mut load, &mut requests);
+        }
+    }
+    let reached = Load::of(options, load.completed(), now_us());
+    while load.in_flight() > 0 {
+        thread::sleep(POLL_INTERVAL);
+        load.poll()?;
+    }
+    record(&mut load, &mut shared.requests());
+    drop(unknown);
+    for (number, outcome) in queries.join().expect("the queries do not panic") {
+        shared.requests().get_mut(number).outcome = outcome;
+    }
+    Ok(reached)
+}
+
+#[cfg(test)]
+mod tests {
+    use load::LoadSymbol;
+    use protocol::{Price, Quantity};
+    use sdk::Credentials;
+    use test_support::fake_venue::{FakeVenue, QUERIED_ORDER};
+    use test_support::until;
+
+    use super::*;
+    use crate::requests::{Completion, OrderOutcome, Request};
+
+    fn options(nodes: &[&FakeVenue]) -> FailoverOptions {
+        let symbol = "BTCUSDT".to_owned();
+        FailoverOptions {
+            nodes: nodes.iter().map(|venue| venue.ws.clone()).collect(),
+            credentials: vec![Credentials::new("key", "secret")],
+            symbols: vec![LoadSymbol {
+                symbol,
+                price: Price(100),
+                tick: Price(1),
+                quantity: Quantity(1),
+            }],
+            rate: 1_000,
+            name: "t".to_owned(),
+        }
+    }
+
+    #[test]
+    fn an_order_without_a_response_is_queried_and_never_sent_again() {
+        let venues = [&FakeVenue::closes_after(5), &FakeVenue::start()];
+        let mut traders = Traders::start(options(&venues)).unwrap();
+        let is_cut =
+            |request: &Request| request.completion == Completion::Closed && !request.is_cancel;
+        until("an order without a response", || traders.requests().unwrap().iter().any(is_cut));
+        until("orders on the other node", || venues[1].request_count("order.place") > 20);
+        let (requests, _) = traders.finish().unwrap();
+        for request in requests.iter() {
+            assert_ne!(request.completion, Completion::InFlight);
+            if is_cut(request) {
+                assert_eq!(request.outcome, OrderOutcome::Accepted { order: QUERIED_ORDER });
+            }
+        }
+        let sent = requests.iter().filter(|request| request.node == 2 && !request.is_cancel);
+        assert_eq!(sent.count(), venues[1].request_count("order.place"));
+    }
+
+    #[test]
+    fn a_rate_is_reached_unless_the_traders_end_far_behind() {
+        for (completed, seconds, is_reached) in
+            [(1_800, 2, true), (1_700, 2, false), (99_100, 100, true), (98_900, 100, false)]
+        {
+            let load = Load::of(&options(&[]), completed, seconds * 1_000_000);
+            assert_eq!((load.reached, load.is_reached), (completed / seconds, is_reached));
+        }
     }
 }

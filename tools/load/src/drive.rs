@@ -2,6 +2,7 @@
 //! sleeps.
 
 mod batches;
+pub mod failover;
 mod outcome;
 mod sbe_responses;
 
@@ -20,7 +21,9 @@ use tls::client::BlockingStream;
 use websocket::frame::write_client_text;
 use websocket::{Decoder, ReadBuffer, Role};
 
-use self::outcome::{Outcome, Recorded, accepted, error_code, is_above_zero, recorded};
+use self::outcome::{
+    Outcome, Recorded, ResponseReport, accepted, error_code, is_above_zero, recorded,
+};
 use super::error::LoadError;
 use super::fix_link::{self, FixLink, FixResponse};
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
@@ -124,6 +127,8 @@ struct Receiver {
     recorder: Option<File>,
     /// Lines of the recorder not yet written.
     lines: Vec<u8>,
+    /// The JSON responses that were read since the caller last took them. `None` if nobody wants them.
+    reports: Option<Vec<ResponseReport>>,
     /// Symbol texts, by symbol, for the recorder.
     symbols: Vec<String>,
     in_flight: u64,
@@ -283,7 +288,7 @@ impl LoadDriver {
             while self.next < due {
                 let rotation = if self.options.spread { self.next as usize } else { self.wake_ups };
                 let index = rotation % self.connections.len();
-                if !self.send(index, timestamp_ms) {
+                if !self.send(index, timestamp_ms, self.schedule.intended_ns(self.next)) {
                     break;
                 }
                 if self.options.spread {
@@ -301,7 +306,7 @@ impl LoadDriver {
 
     /// Puts the next order into a connection's buffer; `false` when there is no room for it.
     #[inline]
-    fn send(&mut self, index: usize, timestamp_ms: u64) -> bool {
+    fn send(&mut self, index: usize, timestamp_ms: u64, intended_ns: u64) -> bool {
         let number = self.next;
         let is_at_limit = self.receiver.in_flight >= self.options.in_flight_max as u64;
         let connection = &mut self.connections[index];
@@ -314,7 +319,6 @@ impl LoadDriver {
         let account = connection.account;
         let written = connection.write(&mut self.flow, number, timestamp_ms);
         let sent_ns = self.start.elapsed().as_nanos() as u64;
-        let intended_ns = self.schedule.intended_ns(number);
         *entry = InFlightOrder {
             number,
             intended_ns,
@@ -418,14 +422,14 @@ impl Connection {
                 cancel_all(&mut socket, &symbol.symbol)?;
             }
         }
-        let (stream, input, out, fix) = match &options.fix {
+        let (raw, fix) = match &options.fix {
             None => {
-                let RawConnection { stream, input, out } = if options.uses_sbe {
+                let raw = if options.uses_sbe {
                     subscribe_in_sbe(&options.ws, &options.credentials[account])?
                 } else {
                     subscribe(socket)?
                 };
-                (stream, input, out, None)
+                (raw, None)
             }
             Some(fix) => {
                 let (link, FixConnection { stream, input, out }) = FixLink::open(
@@ -434,12 +438,27 @@ impl Connection {
                     options.run,
                     options.uses_sbe,
                 )?;
-                (stream, input, out, Some(link))
+                (RawConnection { stream, input, out }, Some(link))
             }
         };
+        Ok(Connection { is_primary, fix, ..Connection::of(raw, account)? })
+    }
+
+    /// The primary connection of an account on the WebSocket API.
+    fn of(raw: RawConnection, account: usize) -> Result<Connection, SessionError> {
+        let RawConnection { stream, input, out } = raw;
         stream.socket().set_nonblocking(true)?;
         let decoder = Decoder::new(Role::Client, MESSAGE_BYTES_MAX);
-        Ok(Connection { stream, input, decoder, out, written: 0, account, is_primary, fix })
+        Ok(Connection {
+            stream,
+            input,
+            decoder,
+            out,
+            written: 0,
+            account,
+            is_primary: true,
+            fix: None,
+        })
     }
 
     /// Puts the flow's next request into the buffer.
@@ -486,6 +505,7 @@ impl Receiver {
             counts,
             recorder,
             lines: Vec::new(),
+            reports: None,
             symbols: options.symbols.iter().map(|symbol| symbol.symbol.clone()).collect(),
             in_flight: 0,
             window_ns: (window_start, window_start + options.duration.as_nanos() as u64),
@@ -577,6 +597,9 @@ impl Receiver {
         };
         if self.recorder.is_some() {
             self.record(connection, entry, recorded(entry.kind, head.status, message));
+        }
+        if let Some(reports) = &mut self.reports {
+            reports.push(ResponseReport::of(head, message, received_ns));
         }
         let outcome = match head.status {
             200 => accepted(entry.kind, message),

@@ -137,6 +137,8 @@ pub(super) struct Flow {
     /// The prefix of client order ids, which are made of the run and the order number, so that an order
     /// without a response can be found again.
     names: Option<String>,
+    /// Set if cancels have such an id too, and all requests this `recvWindow`.
+    window_ms: Option<u64>,
 }
 
 impl Flow {
@@ -161,6 +163,22 @@ impl Flow {
             accounts: (0..accounts).map(|_| account()).collect(),
             open_orders_max,
             names: run.map(|run| format!("load-{run}-")),
+            window_ms: None,
+        }
+    }
+
+    /// Gives each order and each cancel the client order id `NAME-NUMBER`, and this `recvWindow`.
+    pub(super) fn name_all_requests(&mut self, name: &str, window_ms: u64) {
+        self.names = Some(format!("{name}-"));
+        self.window_ms = Some(window_ms);
+    }
+
+    /// After missed user data, it is not known which orders near the mid price are open. They are canceled later.
+    pub(super) fn user_data_missed(&mut self, account: usize) {
+        let AccountFlow { open, near, .. } = &mut self.accounts[account];
+        for (order_id, symbol) in near.drain() {
+            open[symbol].near -= 1;
+            open[symbol].ids.push_back(order_id);
         }
     }
 
@@ -197,8 +215,12 @@ impl Flow {
             out.extend_from_slice(b",\"timestamp\":");
         }
         push_number(out, timestamp_ms);
+        if let Some(window_ms) = self.window_ms {
+            out.extend_from_slice(b",\"recvWindow\":");
+            push_number(out, window_ms);
+        }
         if let Some(prefix) = &self.names
-            && written.kind != Kind::Cancel
+            && (written.kind != Kind::Cancel || self.window_ms.is_some())
         {
             // Writing to a Vec does not fail.
             let _ = write!(out, ",\"newClientOrderId\":\"{prefix}{number}\"");

@@ -24,7 +24,7 @@ mod tests;
 
 use std::sync::atomic::AtomicBool;
 
-pub use drive::Batches;
+pub use drive::{Batches, failover};
 pub use error::LoadError;
 pub use fix_link::FixOptions;
 pub use flow::{LoadSymbol, Mix};

@@ -4,7 +4,7 @@ use protocol::Amount;
 
 use super::log::{FuturesLog, Settlement};
 use super::record::{ACCOUNTS, Holding, Holdings, Outcome, Record};
-use crate::check::Violation;
+use crate::check::Difference;
 
 /// The number of violations that are listed for each node.
 const SHOWN_MAX: usize = 10;
@@ -27,9 +27,9 @@ fn requests<'a>(record: &'a Record, log: &'a FuturesLog) -> impl Iterator<Item =
     record.requests.iter().filter_map(|(request, outcome)| {
         let executions = log.executions.get(request).map_or(&[][..], Vec::as_slice);
         let violation = match (outcome, executions) {
-            (_, [_, _, ..]) => Violation::Twice,
-            (Outcome::Acknowledged(id), _) if !executions.contains(id) => Violation::Lost,
-            (Outcome::Rejected, [_]) => Violation::Denied,
+            (_, [_, _, ..]) => Difference::Twice,
+            (Outcome::Acknowledged(id), _) if !executions.contains(id) => Difference::Lost,
+            (Outcome::Rejected, [_]) => Difference::Denied,
             _ => return None,
         };
         Some(format!("{request} {}", violation.as_str()))

@@ -1,11 +1,14 @@
 //! The report as one self-contained page in the web UI's design: verdict, table, and a timeline for each
 //! fault.
 
+use cli_support::text::count;
 use html_page::{escaped, html_page};
 
-use super::summary::{Report, Row, Timeline, milliseconds};
+use super::summary::{Report, Row, milliseconds};
+use super::timeline::Timeline;
 use crate::fault::FailoverTarget;
 use crate::roles::Role;
+use crate::traders::Load;
 use crate::verdict::{Check, Verdict};
 
 pub(crate) const STYLE: &str = include_str!("page.css");
@@ -17,7 +20,7 @@ const ROLES: [Role; 4] = [Role::Leader, Role::Follower, Role::Learner, Role::Unr
 type Column = (&'static str, fn(&Row) -> String);
 
 const TARGET_HEADING: &str = "Target, median / p99";
-const COLUMNS: [Column; 13] = [
+const COLUMNS: [Column; 12] = [
     ("Runs", |row| row.runs.to_string()),
     ("Median failover", |row| format!("{} ms", milliseconds(row.first_us[0]))),
     ("p99 failover", |row| format!("{} ms", milliseconds(row.first_us[1]))),
@@ -27,15 +30,31 @@ const COLUMNS: [Column; 13] = [
             |it: FailoverTarget| format!("{} / {} ms", it.p50_us / 1_000, it.p99_us / 1_000);
         row.target.map_or_else(|| "none".to_owned(), target)
     }),
-    ("Orders", |row| row.orders.to_string()),
-    ("Lost", |row| row.lost.to_string()),
-    ("Executed twice", |row| row.twice.to_string()),
-    ("Rejected but executed", |row| row.denied.to_string()),
-    ("No response", |row| row.unknown.to_string()),
-    ("No response, executed", |row| row.executed.to_string()),
+    ("Lost", |row| row.counts.lost.to_string()),
+    ("Executed twice", |row| row.counts.twice.to_string()),
+    ("Rejected but executed", |row| row.counts.denied.to_string()),
+    ("No response", |row| row.counts.unknown.to_string()),
+    ("No response, executed", |row| row.counts.executed.to_string()),
     ("Elections", |row| row.elections.to_string()),
     ("Downtime budget", |row| format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)),
 ];
+
+const CLIENT_COLUMNS: [Column; 7] = [
+    ("Orders", |row| row.counts.orders.to_string()),
+    ("Rejected", |row| row.counts.rejected().to_string()),
+    ("Median latency", |row| time(row.counts.latency_us[0])),
+    ("p99 latency", |row| time(row.counts.latency_us[1])),
+    ("Longest latency", |row| time(row.counts.latency_us[2])),
+    ("Backlog answered after", |row| {
+        row.backlog_us.map_or_else(|| "not answered".to_owned(), time)
+    }),
+    ("Killed node ready after", |row| row.ready_us.map_or_else(|| "–".to_owned(), time)),
+];
+
+const CLIENT_NOTES: &str = "\
+    <dt>Orders<dd>Orders and cancels, with those before and after each fault. Each is in one row.\
+    <dt>Latency<dd>From an order's time in the schedule to its response.\
+    <dt>Backlog<dd>From the fault until the waiting orders were answered, and no response was 100&nbsp;ms late.";
 
 const NOTES: &str = "\
     <dt>Failover<dd>The time from the fault to the first response to a new order at another node.\
@@ -44,11 +63,12 @@ const NOTES: &str = "\
     availability of 99.99&nbsp;% allows.";
 
 pub(super) fn page(report: &Report, enforce_targets: bool) -> String {
-    let (verdict, table) = (verdict(report, enforce_targets), table(report, enforce_targets));
+    let verdict = verdict(report, enforce_targets);
+    let tables = tables(report, enforce_targets);
     html_page(
         "Failover drill",
         STYLE,
-        &[verdict, table, checks(report), timelines(report)].concat(),
+        &[verdict, tables, checks(report), timelines(report)].concat(),
     )
 }
 
@@ -61,14 +81,23 @@ fn verdict(report: &Report, enforce_targets: bool) -> String {
             "Incomplete",
             "The drill was interrupted. The runs until then violated no guarantee.",
         )
+    } else if enforce_targets && !report.missed().is_empty() {
+        ("late", "Failed", "Nothing was lost, but a target was missed.")
     } else {
         ("good", "Passed", "No acknowledged order is missing, and none was executed twice.")
     };
     let mut text = format!(
-        "<p class=\"state {class}\">{word}</p>\n<h1>{sentence}</h1>\n<dl class=\"totals\">\
+        "<p class=\"state {class}\">{word}</p>\n<h1>{sentence}{}</h1>\n<dl class=\"totals\">\
          <div><dt>Nodes<dd>{}</div><div><dt>Duration<dd>{} s</div><div><dt>Orders<dd>{}</div>\
+         <div><dt>Orders a second<dd>{}</div><div><dt>Symbols<dd>{}</div>\
          <div><dt>Commands in every log<dd>{}</div></dl>\n",
-        report.nodes, report.seconds, report.orders, report.commands
+        shortfall(&report.load),
+        report.nodes,
+        report.seconds,
+        report.total.orders,
+        report.load.reached,
+        report.load.symbols,
+        report.commands
     );
     let missed = if enforce_targets { report.missed() } else { Vec::new() };
     for (class, heading, lines) in [
@@ -88,29 +117,54 @@ fn verdict(report: &Report, enforce_targets: bool) -> String {
     text
 }
 
-fn table(report: &Report, enforce_targets: bool) -> String {
-    let columns = || COLUMNS.into_iter().filter(|it| enforce_targets || it.0 != TARGET_HEADING);
-    let headings: String = columns().map(|(name, _)| format!("<th scope=\"col\">{name}")).collect();
-    let mut text = format!(
-        "<h2>Results by fault</h2>\n<table><thead><tr><th scope=\"col\">Fault{headings}</thead>\n"
-    );
+/// A further sentence for the heading, if the load was not reached.
+pub(crate) fn shortfall(load: &Load) -> String {
+    load.shortfall().map(|shortfall| format!(" But {shortfall}.")).unwrap_or_default()
+}
+
+fn time(us: u64) -> String {
+    if us < 1_000_000 {
+        format!("{} ms", milliseconds(us))
+    } else {
+        format!("{} s", milliseconds(us / 1_000))
+    }
+}
+
+fn tables(report: &Report, enforce_targets: bool) -> String {
+    let mut columns = COLUMNS.to_vec();
+    columns.retain(|(name, _)| enforce_targets || *name != TARGET_HEADING);
+    let triangle = if enforce_targets { "A triangle: a target was missed. " } else { "" };
+    let rejections = match report.total.rejected() {
+        0 => String::new(),
+        _ => format!("<dt>Rejected<dd>{}.", report.total.rejections_text()),
+    };
+    format!(
+        "<h2>Results by fault</h2>\n{}<dl class=\"notes\"><dt>Marks<dd>A dot: all is well. {triangle}\
+         A square: a guarantee was violated.{NOTES}</dl>\n\
+         <h2>What the clients saw</h2>\n{}<dl class=\"notes\">{CLIENT_NOTES}{rejections}</dl>\n",
+        table(report, &columns, enforce_targets),
+        table(report, &CLIENT_COLUMNS, enforce_targets),
+    )
+}
+
+fn table(report: &Report, columns: &[Column], enforce_targets: bool) -> String {
+    let headings: String =
+        columns.iter().map(|(name, _)| format!("<th scope=\"col\">{name}")).collect();
+    let mut text = format!("<table><thead><tr><th scope=\"col\">Fault{headings}</thead>\n");
     for row in &report.rows {
         let is_in_time = !enforce_targets || row.missed().is_empty();
-        let class = match (row.has_passed() && row.time_error().is_none(), is_in_time) {
+        let class = match (row.has_passed() && row.violations().is_empty(), is_in_time) {
             (false, _) => "state bad",
             (true, false) => "state late",
             (true, true) => "state good",
         };
         // A narrow screen shows each label beside its cell.
         let cell = |(name, value): Column| format!("<td data-label=\"{name}\">{}", value(row));
-        let (title, cells) = (escaped(row.fault.title()), columns().map(cell).collect::<String>());
+        let (title, cells) =
+            (escaped(row.fault.title()), columns.iter().copied().map(cell).collect::<String>());
         text += &format!("<tr><th scope=\"row\"><span class=\"{class}\">{title}</span>{cells}\n");
     }
-    let triangle = if enforce_targets { "A triangle: a target was missed. " } else { "" };
-    format!(
-        "{text}</table>\n<dl class=\"notes\"><dt>Marks<dd>A dot: all is well. {triangle}\
-         A square: a guarantee was violated.{NOTES}</dl>\n"
-    )
+    text + "</table>\n"
 }
 
 fn checks(report: &Report) -> String {
@@ -137,7 +191,8 @@ fn timelines(report: &Report) -> String {
     let key = |role: Role| format!("<li><i class=\"{}\"></i>{}", role.as_str(), role_name(role));
     let mut text = format!(
         "<h2>The slowest run of each fault</h2>\n<ul class=\"legend\">\
-         <li><i class=\"orders\"></i>accepted orders<li><i class=\"fault\"></i>fault{}</ul>\n",
+         <li><i class=\"orders\"></i>accepted orders<li><i class=\"latency\"></i>longest latency\
+         <li><i class=\"failed\"></i>rejected or without a response<li><i class=\"fault\"></i>fault{}</ul>\n",
         ROLES.map(key).concat()
     );
     for row in &report.rows {
@@ -148,7 +203,19 @@ fn timelines(report: &Report) -> String {
 }
 
 pub(crate) fn figure(title: &str, note: &str, timeline: &Timeline) -> String {
-    let lanes: String = (0..timeline.responses.len()).map(|node| lane(timeline, node)).collect();
+    let mut lanes: String =
+        (0..timeline.responses.len()).map(|node| lane(timeline, node)).collect();
+    let longest = timeline.latencies_us.iter().copied().max().unwrap_or(0);
+    lanes += &client_lane(
+        timeline,
+        "latency",
+        &format!("up to {}", time(longest)),
+        &timeline.latencies_us,
+    );
+    if let failed @ 1.. = timeline.failures.iter().sum::<u64>() {
+        lanes +=
+            &client_lane(timeline, "failed", &count(failed as usize, "order"), &timeline.failures);
+    }
     format!(
         "<figure><figcaption><h3>{}</h3><span>{note}</span>\
          <span>one bar is {} ms</span></figcaption>\n{lanes}{}</figure>\n",
@@ -171,21 +238,35 @@ fn bars(timeline: &Timeline) -> usize {
     timeline.responses.iter().map(Vec::len).max().unwrap_or(0).max(1)
 }
 
+/// The time of the fault, and a bar for each value. `most` fills the height.
+fn bar_shapes(timeline: &Timeline, class: &str, values: &[u64], most: u64) -> String {
+    let counted = values.iter().enumerate().filter(|(_, value)| **value > 0);
+    let bar =
+        |(at, value): (usize, &u64)| format!("M{at} 40v-{}h.8V40z", (value * 36).div_ceil(most));
+    format!(
+        "<rect class=\"fault\" x=\"{}\" width=\"{}\" height=\"40\"/><path class=\"{class}\" d=\"{}\"/>",
+        timeline.signal_bar,
+        timeline.healed_bar.saturating_sub(timeline.signal_bar).max(1),
+        counted.map(bar).collect::<String>()
+    )
+}
+
+/// A value of all clients together. `name` is also its class.
+fn client_lane(timeline: &Timeline, name: &str, scale: &str, values: &[u64]) -> String {
+    format!(
+        "<div class=\"lane\"><span>{name}<small>{scale}</small></span><svg viewBox=\"0 0 {} 48\" \
+         preserveAspectRatio=\"none\" role=\"img\" aria-label=\"{name}: {scale}\">{}</svg></div>\n",
+        bars(timeline),
+        bar_shapes(timeline, name, values, values.iter().copied().max().unwrap_or(0)),
+    )
+}
+
 /// One node: its accepted orders as bars, and its role as a line below them. The drawing stretches with
 /// the page, so it holds no text.
 fn lane(timeline: &Timeline, node: usize) -> String {
     let most = timeline.responses.iter().flatten().copied().max().unwrap_or(0).max(1);
-    let (bars, responses) = (bars(timeline), &timeline.responses[node]);
-    let counted = responses.iter().enumerate().filter(|(_, count)| **count > 0);
-    let bar =
-        |(at, count): (usize, &u32)| format!("M{at} 40v-{}h.8V40z", (count * 36).div_ceil(most));
-    let (from, length) =
-        (timeline.signal_bar, timeline.healed_bar.saturating_sub(timeline.signal_bar));
-    let mut shapes = format!(
-        "<rect class=\"fault\" x=\"{from}\" width=\"{}\" height=\"40\"/><path class=\"orders\" d=\"{}\"/>",
-        length.max(1),
-        counted.map(bar).collect::<String>()
-    );
+    let bars = bars(timeline);
+    let mut shapes = bar_shapes(timeline, "orders", &timeline.responses[node], most);
     let roles = timeline.roles.get(node).map_or(&[][..], Vec::as_slice);
     for (index, (at, role)) in roles.iter().enumerate() {
         let end = roles.get(index + 1).map_or(bars, |next| next.0);

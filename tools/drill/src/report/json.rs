@@ -3,6 +3,8 @@
 use serde_json::{Value, json};
 
 use super::summary::{Report, Row};
+use super::{OrderCounts, Timeline};
+use crate::traders::Load;
 use crate::verdict::Check;
 
 pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
@@ -12,7 +14,8 @@ pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
         "isComplete": !report.is_interrupted,
         "nodes": report.nodes,
         "seconds": report.seconds,
-        "orders": report.orders,
+        "orders": report.total.orders,
+        "load": load(&report.load),
         "commands": report.commands,
         "faults": report.rows.iter().map(fault).collect::<Vec<_>>(),
         "broken": report.all_violations(),
@@ -27,21 +30,52 @@ pub(crate) fn check(Check { name, verdict }: &Check) -> Value {
     json!({ "name": name, "result": verdict.as_str(), "details": verdict.details() })
 }
 
+pub(crate) fn load(load: &Load) -> Value {
+    json!({
+        "requested": load.requested,
+        "reached": load.reached,
+        "isReached": load.is_reached,
+        "symbols": load.symbols,
+    })
+}
+
+/// Adds the counts to the object of a row.
+pub(crate) fn with_counts(mut row: Value, counts: &OrderCounts) -> Value {
+    let OrderCounts { unknown, executed, latency_us: [p50, p99, max], .. } = counts;
+    row["orders"] = counts.orders.into();
+    row["lost"] = counts.lost.into();
+    row["executedTwice"] = counts.twice.into();
+    row["deniedAndExecuted"] = counts.denied.into();
+    row["unknown"] =
+        json!({ "all": unknown, "executed": executed, "notExecuted": unknown - executed });
+    row["rejected"] = json!({ "all": counts.rejected(), "byCode": counts.rejections });
+    row["latencyUs"] = json!({ "p50": p50, "p99": p99, "max": max });
+    row
+}
+
 fn fault(row: &Row) -> Value {
     let [p50, p99, max] = row.first_us;
-    json!({
+    let fields = json!({
         "fault": row.fault.title(),
         "runs": row.runs,
         "firstAnswerUs": { "p50": p50, "p99": p99, "max": max },
         "aimUs": row.target.map(|aim| json!({ "p50": aim.p50_us, "p99": aim.p99_us })),
-        "orders": row.orders,
-        "lost": row.lost,
-        "executedTwice": row.twice,
-        "deniedAndExecuted": row.denied,
-        "unknown": { "all": row.unknown, "executed": row.executed, "notExecuted": row.not_executed },
         "elections": row.elections,
         "longestWaitUs": row.wait_us,
         "longestWaitCutOffUs": row.cut_off_us,
         "longestReturnUs": row.return_us,
+        "longestBacklogUs": row.backlog_us,
+        "longestReadyUs": row.ready_us,
+        "slowestRun": timeline(&row.slowest),
+    });
+    with_counts(fields, &row.counts)
+}
+
+fn timeline(timeline: &Timeline) -> Value {
+    json!({
+        "intervalUs": timeline.bar_us,
+        "faultInterval": timeline.signal_bar,
+        "longestLatencyUs": timeline.latencies_us,
+        "failedOrders": timeline.failures,
     })
 }

@@ -2,6 +2,7 @@
 
 use html_page::escaped;
 
+use super::OrderCounts;
 use super::summary::{Report, milliseconds};
 use crate::verdict::{Check, Verdict};
 
@@ -9,9 +10,9 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
     let mut cases = vec![("logs".to_owned(), report.seconds * 1_000, report.violations.clone())];
     for row in &report.rows {
         let mut failures = if enforce_targets { row.missed() } else { Vec::new() };
-        failures.extend(row.time_error());
+        failures.extend(row.violations());
         if !row.has_passed() {
-            let (lost, twice, denied) = (row.lost, row.twice, row.denied);
+            let OrderCounts { lost, twice, denied, .. } = row.counts;
             failures.push(format!("{lost} lost, {twice} twice, {denied} denied and executed"));
         }
         cases.push((row.fault.title().to_owned(), row.first_us[2] / 1_000, failures));
@@ -20,7 +21,13 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
         cases.push(("all runs".to_owned(), 0, vec!["the drill was interrupted".to_owned()]));
     }
     let slowest = report.rows.iter().map(|row| row.first_us[2]).max().unwrap_or(0);
-    let summary = format!("slowest first answer: {} ms", milliseconds(slowest));
+    let mut summary = format!("slowest first answer: {} ms", milliseconds(slowest));
+    if let Some(shortfall) = report.load.shortfall() {
+        summary += &format!("; {shortfall}");
+        if enforce_targets {
+            cases.push(("load".to_owned(), 0, vec![shortfall]));
+        }
+    }
     document("outcry drill failover", cases, &report.checks, &summary)
 }
 

@@ -1,5 +1,6 @@
 //! The report of a drill: a row for each kind of fault, and its output formats.
 
+mod counts;
 pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod junit;
@@ -7,12 +8,15 @@ mod summary;
 mod table;
 #[cfg(test)]
 mod tests;
+mod timeline;
 
 use anyhow::Result;
 use cli_support::report_file::{ReportFile, ReportFormat};
 
-pub(crate) use summary::{Report, Timeline, milliseconds, percentile};
+pub(crate) use counts::OrderCounts;
+pub(crate) use summary::{Report, milliseconds, percentile};
 pub(crate) use table::table;
+pub(crate) use timeline::Timeline;
 
 /// Writes the report to a file, in the file's format.
 pub(crate) fn write(report: &Report, file: &ReportFile, enforce_targets: bool) -> Result<()> {

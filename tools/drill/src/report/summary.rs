@@ -2,13 +2,15 @@
 
 use std::ops::Range;
 
-use clap::ValueEnum;
+use cli_support::text::count;
 
-use crate::check::{Finding, Violation};
+use super::counts::{OrderCounts, backlog_us};
+use super::timeline::Timeline;
+use crate::check::{Difference, Finding};
 use crate::failover::{Outcome, Run};
 use crate::fault::{FailoverTarget, Fault};
-use crate::requests::{OrderOutcome, Request, Requests};
-use crate::roles::{Changes, Role};
+use crate::requests::{Completion, Request};
+use crate::traders::Load;
 use crate::verdict::Check;
 
 /// The downtime per day that an availability of 99.99 % allows.
@@ -21,25 +23,23 @@ const WAIT_US_MAX: u64 = 1_000_000;
 const CUT_OFF_US_MAX: u64 = 1_250_000;
 /// Log time stays this close to the clock of the majority.
 const LOG_TIME_MARGIN_MS: u64 = 2_000;
-/// The time that a run's timeline shows before the fault, after its start (unless the fault lasts longer),
-/// and after the run.
-const BEFORE_US: u64 = 200_000;
-const AFTER_US: u64 = 1_800_000;
-const CALM_US: u64 = 300_000;
-/// One bar of the timeline covers this time, or a multiple for a long fault.
-const BAR_US: u64 = 10_000;
-const BARS_MAX: u64 = 200;
+/// The time that a timeline shows after its run.
+const AFTER_US: u64 = 300_000;
+/// The orders that are named for each kind of violation.
+const NAMED_ORDERS_MAX: usize = 10;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Report {
     pub(crate) nodes: usize,
     pub(crate) seconds: u64,
-    pub(crate) orders: u64,
+    pub(crate) load: Load,
+    /// All orders. The rows add up to this.
+    pub(crate) total: OrderCounts,
     pub(crate) commands: u64,
     pub(crate) rows: Vec<Row>,
     /// One sentence for each violated guarantee.
     pub(crate) violations: Vec<String>,
-    /// Each fault that `all` could not include, in a sentence.
+    /// One sentence for each thing that was not tested.
     pub(crate) left_out: Vec<String>,
     /// The checks besides the comparison of responses and logs.
     pub(crate) checks: Vec<Check>,
@@ -55,14 +55,14 @@ pub(crate) struct Row {
     /// The time to the first new response: p50, p99 and maximum.
     pub(crate) first_us: [u64; 3],
     pub(crate) target: Option<FailoverTarget>,
-    pub(crate) orders: u64,
-    pub(crate) lost: u64,
-    pub(crate) twice: u64,
-    pub(crate) denied: u64,
-    /// Orders whose outcome was not known at first, and what became of them.
-    pub(crate) unknown: u64,
-    pub(crate) executed: u64,
-    pub(crate) not_executed: u64,
+    /// The orders that were sent since the end of the row before it. The last row also has all later ones.
+    pub(crate) counts: OrderCounts,
+    /// The orders that a node executed and left without a response, although its stop was planned.
+    pub(crate) dropped_responses: u64,
+    /// The longest time from a fault until its backlog was answered. `None` if one was not.
+    pub(crate) backlog_us: Option<u64>,
+    /// The longest time from a kill until that node was ready.
+    pub(crate) ready_us: Option<u64>,
     pub(crate) elections: u64,
     /// The longest wait on a node that was up, and on one that was up but cut off.
     pub(crate) wait_us: u64,
@@ -71,46 +71,44 @@ pub(crate) struct Row {
     pub(crate) return_us: u64,
     /// The furthest that a wrong clock has moved log time ahead.
     pub(crate) ahead_ms: u64,
+    /// The run with the slowest first response.
     pub(crate) slowest: Timeline,
-}
-
-/// The timeline of the run with the slowest first response.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Timeline {
-    /// 0 if the fault is on all nodes.
-    pub(crate) victim: usize,
-    pub(crate) bar_us: u64,
-    /// By node: orders accepted in each bar.
-    pub(crate) responses: Vec<Vec<u32>>,
-    /// By node: the bar in which each role begins.
-    pub(crate) roles: Vec<Vec<(usize, Role)>>,
-    pub(crate) signal_bar: usize,
-    pub(crate) healed_bar: usize,
 }
 
 impl Report {
     pub(crate) fn of(outcome: &Outcome, is_busy: bool) -> Report {
-        let mut rows: Vec<Row> = Vec::new();
-        for &fault in Fault::value_variants() {
-            let runs: Vec<&Run> = outcome.runs.iter().filter(|run| run.fault == fault).collect();
-            if !runs.is_empty() {
-                rows.push(Row::of(fault, &runs, outcome, is_busy));
-            }
+        let Outcome { runs, requests, findings, .. } = outcome;
+        let mut rows = Vec::new();
+        let mut began_us = 0;
+        let mut groups = runs.chunk_by(|run, next| run.fault == next.fault).peekable();
+        while let Some(group) = groups.next() {
+            let last = groups.peek().and(group.last());
+            let ended_us = last.map_or(u64::MAX, |run| run.ended_us);
+            rows.push(Row::of(group, began_us..ended_us, outcome, is_busy));
+            began_us = ended_us;
         }
-        let finding = |it: &Finding| {
-            let Finding { what, name, node, .. } = it;
-            format!("order {name} {} in the log of node {node}", what.as_str())
-        };
-        let findings = outcome.findings.iter().map(finding).chain(outcome.damages.iter().cloned());
-        let violations = findings.chain(rows.iter().filter_map(Row::time_error)).collect();
+        let mut violations = Vec::new();
+        for what in [Difference::Lost, Difference::Twice, Difference::Denied] {
+            violations.extend(describe(findings, what));
+        }
+        violations.extend(outcome.damages.iter().cloned());
+        violations.extend(rows.iter().flat_map(Row::violations));
+        let missed_orders = rows.iter().filter(|row| row.fault.kills() && row.counts.unknown == 0);
+        let left_out = missed_orders.map(|row| {
+            format!("{}: no order was in flight at that node; raise --load", row.fault.title())
+        });
         Report {
             nodes: outcome.roles.len(),
-            seconds: outcome.runs.last().map_or(0, |run| run.ended_us / 1_000_000),
-            orders: outcome.requests.iter().count() as u64,
+            seconds: requests
+                .iter()
+                .next_back()
+                .map_or(0, |last| (last.sent_us + 500_000) / 1_000_000),
+            load: outcome.load,
+            total: OrderCounts::of(0..requests.count(), requests, findings),
             commands: outcome.commands,
+            left_out: left_out.collect(),
             rows,
             violations,
-            left_out: Vec::new(),
             checks: outcome.checks.clone(),
             is_interrupted: false,
         }
@@ -132,35 +130,46 @@ impl Report {
     }
 
     pub(crate) fn missed(&self) -> Vec<String> {
-        self.rows.iter().flat_map(Row::missed).collect()
+        self.load.shortfall().into_iter().chain(self.rows.iter().flat_map(Row::missed)).collect()
     }
 }
 
+/// A sentence for each of the first orders with this violation, and one for the rest.
+fn describe(findings: &[Finding], what: Difference) -> Vec<String> {
+    let mut found = findings.iter().filter(|finding| finding.what == what);
+    let sentence = |Finding { number, node, .. }: &Finding| {
+        format!("order {number} {} in the log of node {node}", what.as_str())
+    };
+    let mut sentences = Vec::from_iter(found.by_ref().take(NAMED_ORDERS_MAX).map(sentence));
+    if let more @ 1.. = found.count() {
+        sentences.push(format!("and {more} more such orders"));
+    }
+    sentences
+}
+
 impl Row {
-    fn of(fault: Fault, runs: &[&Run], outcome: &Outcome, is_busy: bool) -> Row {
+    /// `runs` follow each other, and have one fault. The row has the orders that were sent in `time_us`.
+    fn of(runs: &[Run], time_us: Range<u64>, outcome: &Outcome, is_busy: bool) -> Row {
+        let Outcome { requests, findings, roles, .. } = outcome;
+        let fault = runs[0].fault;
         let mut firsts: Vec<u64> = runs.iter().map(|run| run.first_us).collect();
         firsts.sort_unstable();
-        let requests = &outcome.requests;
-        let own = |sent_us: u64| {
-            let last = runs.partition_point(|run| run.signal_us <= sent_us).checked_sub(1)?;
-            runs.get(last).filter(|run| sent_us < run.ended_us)
-        };
-        let found = |what: Violation| {
-            let findings = outcome.findings.iter().filter(|it| it.what == what);
-            findings.filter(|it| own(it.sent_us).is_some()).count() as u64
+        let numbers = requests.sent_in(time_us.clone());
+        let is_dropped = |finding: &&Finding| {
+            fault.restarts_all()
+                && finding.what == Difference::Unanswered
+                && numbers.contains(&finding.number)
+                && requests.get(finding.number).completion == Completion::Closed
         };
         let mut row = Row {
             fault,
             runs: runs.len() as u64,
             first_us: [50, 99, 100].map(|percent| percentile(&firsts, percent)),
-            target: if outcome.roles.len() > 1 { fault.target(is_busy) } else { None },
-            orders: 0,
-            lost: found(Violation::Lost),
-            twice: found(Violation::Twice),
-            denied: found(Violation::Denied),
-            unknown: 0,
-            executed: 0,
-            not_executed: 0,
+            target: if roles.len() > 1 { fault.target(is_busy) } else { None },
+            dropped_responses: findings.iter().filter(is_dropped).count() as u64,
+            counts: OrderCounts::of(numbers, requests, findings),
+            backlog_us: runs.iter().all(|run| run.has_caught_up).then_some(0),
+            ready_us: runs.iter().filter_map(|run| run.ready_us).max(),
             elections: runs.iter().map(|run| run.elections).sum(),
             wait_us: 0,
             cut_off_us: 0,
@@ -168,24 +177,28 @@ impl Row {
             ahead_ms: runs.iter().map(|run| run.ahead_ms).max().unwrap_or(0),
             slowest: Timeline::default(),
         };
-        for (_, request) in requests.iter() {
-            if let Some(run) = own(request.sent_us) {
-                row.count(request, run);
-            }
+        let mut began_us = time_us.start;
+        for run in runs {
+            let numbers = requests.sent_in(began_us..run.ended_us);
+            began_us = run.ended_us;
+            numbers.clone().for_each(|number| row.add_wait(requests.get(number), run));
+            let backlog_us =
+                backlog_us(run.signal_us..run.signal_us + run.first_us, numbers, requests);
+            row.backlog_us = row.backlog_us.map(|longest| longest.max(backlog_us));
         }
         if let Some(run) = runs.iter().max_by_key(|run| run.first_us) {
-            row.slowest = Timeline::of(run, requests, &outcome.roles);
+            row.slowest = Timeline::around(
+                run.signal_us..run.healed_us,
+                run.ended_us + AFTER_US,
+                requests,
+                roles,
+            );
+            row.slowest.victim = if fault.restarts_all() { 0 } else { run.victim };
         }
         row
     }
 
-    fn count(&mut self, request: &Request, run: &Run) {
-        self.orders += 1;
-        if request.was_unknown {
-            self.unknown += 1;
-            self.executed += u64::from(matches!(request.outcome, OrderOutcome::Accepted { .. }));
-            self.not_executed += u64::from(request.outcome == OrderOutcome::Rejected);
-        }
+    fn add_wait(&mut self, request: &Request, run: &Run) {
         let waited_us = request.ended_us.saturating_sub(request.sent_us);
         let is_hit = usize::from(request.node) == run.victim;
         if is_hit && run.fault.leaves_it_alive() {
@@ -215,15 +228,28 @@ impl Row {
         missed
     }
 
-    pub(crate) fn time_error(&self) -> Option<String> {
-        let sentence =
-            || format!("one wrong clock has moved log time {} s ahead", self.ahead_ms / 1_000);
-        (self.ahead_ms > LOG_TIME_MARGIN_MS).then(sentence)
+    /// One sentence for each violated guarantee that only this fault tests.
+    pub(crate) fn violations(&self) -> Vec<String> {
+        let mut violations = Vec::new();
+        if self.ahead_ms > LOG_TIME_MARGIN_MS {
+            violations.push(format!(
+                "one wrong clock has moved log time {} s ahead",
+                self.ahead_ms / 1_000
+            ));
+        }
+        if self.dropped_responses > 0 {
+            let orders = count(self.dropped_responses as usize, "executed order");
+            violations.push(format!(
+                "{}: a planned stop left {orders} without a response",
+                self.fault.title()
+            ));
+        }
+        violations
     }
 
     /// No order was lost, executed twice, or executed after its rejection.
     pub(crate) const fn has_passed(&self) -> bool {
-        self.lost == 0 && self.twice == 0 && self.denied == 0
+        self.counts.lost == 0 && self.counts.twice == 0 && self.counts.denied == 0
     }
 
     /// The slowest failover as a share of the daily downtime budget of 8.64 s, in tenths of a percent.
@@ -241,50 +267,4 @@ pub(crate) fn percentile(sorted: &[u64], percent: usize) -> u64 {
 /// `4.1` from 4,123 µs.
 pub(crate) fn milliseconds(us: u64) -> String {
     format!("{}.{}", us / 1_000, us % 1_000 / 100)
-}
-
-impl Timeline {
-    fn of(run: &Run, requests: &Requests, roles: &[Changes]) -> Timeline {
-        let end =
-            (run.signal_us + AFTER_US).max(run.healed_us + CALM_US).min(run.ended_us + CALM_US);
-        let victim = if run.fault == Fault::Encryption { 0 } else { run.victim };
-        Timeline { victim, ..Timeline::around(run.signal_us..run.healed_us, end, requests, roles) }
-    }
-
-    /// From shortly before a fault up to `end`. All times are in microseconds.
-    pub(crate) fn around(
-        fault: Range<u64>,
-        end: u64,
-        requests: &Requests,
-        roles: &[Changes],
-    ) -> Timeline {
-        let scale = (end - fault.start + BEFORE_US).div_ceil(BARS_MAX * BAR_US);
-        let bar_us = scale * BAR_US;
-        let begin = fault.start.saturating_sub(BEFORE_US.next_multiple_of(bar_us));
-        let bar = |at_us: u64| (at_us.clamp(begin, end - 1) - begin) / bar_us;
-        let mut responses = vec![vec![0; bar(end) as usize + 1]; roles.len()];
-        for (_, request) in requests.iter().filter(|(_, it)| (begin..end).contains(&it.ended_us)) {
-            let node =
-                usize::from(request.node).checked_sub(1).and_then(|it| responses.get_mut(it));
-            let bars = node.and_then(|node| node.get_mut(bar(request.ended_us) as usize));
-            if let (OrderOutcome::Accepted { .. }, false, Some(bar)) =
-                (request.outcome, request.was_unknown, bars)
-            {
-                *bar += 1;
-            }
-        }
-        let shown = |changes: &Changes| {
-            let before = changes.iter().rfind(|(at, _)| *at <= begin);
-            let during = changes.iter().filter(|(at, _)| (begin + 1..end).contains(at));
-            before.into_iter().chain(during).map(|(at, role)| (bar(*at) as usize, *role)).collect()
-        };
-        Timeline {
-            victim: 0,
-            bar_us,
-            responses,
-            roles: roles.iter().map(shown).collect(),
-            signal_bar: bar(fault.start) as usize,
-            healed_bar: bar(fault.end) as usize,
-        }
-    }
 }

@@ -1,5 +1,7 @@
 //! The text table that is printed at the end of a drill.
 
+use cli_support::text::count;
+
 use super::summary::{Report, Row, milliseconds};
 use crate::fault::FailoverTarget;
 use crate::verdict::{Check, Verdict};
@@ -17,39 +19,65 @@ const COLUMNS: [Column; 11] = [
         let target = |it: FailoverTarget| format!("{}/{}", it.p50_us / 1_000, it.p99_us / 1_000);
         row.target.map_or_else(|| "-".to_owned(), target)
     }),
-    ("lost", 6, |row| row.lost.to_string()),
-    ("twice", 7, |row| (row.twice + row.denied).to_string()),
-    ("no response", 13, |row| row.unknown.to_string()),
-    ("but executed", 14, |row| row.executed.to_string()),
+    ("lost", 8, |row| row.counts.lost.to_string()),
+    ("twice", 7, |row| (row.counts.twice + row.counts.denied).to_string()),
+    ("no response", 13, |row| row.counts.unknown.to_string()),
+    ("but executed", 14, |row| row.counts.executed.to_string()),
     ("elections", 11, |row| row.elections.to_string()),
     ("downtime budget", 17, |row| {
         format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)
     }),
 ];
 
-pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
-    let Report { nodes, seconds, orders, commands, rows, left_out, checks, .. } = report;
-    let columns = || COLUMNS.iter().filter(|it| enforce_targets || it.0 != TARGET_HEADING);
-    let mut text = format!("{:<20}", "what happened");
-    columns().for_each(|(name, width, _)| text += &format!("{name:>width$}"));
+const CLIENT_COLUMNS: [Column; 7] = [
+    ("orders", 10, |row| row.counts.orders.to_string()),
+    ("rejected", 10, |row| row.counts.rejected().to_string()),
+    ("latency p50 ms", 16, |row| milliseconds(row.counts.latency_us[0])),
+    ("p99 ms", 10, |row| milliseconds(row.counts.latency_us[1])),
+    ("max ms", 10, |row| milliseconds(row.counts.latency_us[2])),
+    ("backlog ms", 14, |row| {
+        row.backlog_us.map_or_else(|| "not answered".to_owned(), milliseconds)
+    }),
+    ("node ready ms", 15, |row| row.ready_us.map_or_else(|| "-".to_owned(), milliseconds)),
+];
+
+fn format_rows(heading: &str, columns: &[Column], rows: &[Row]) -> String {
+    let mut text = format!("{heading:<20}");
+    columns.iter().for_each(|(name, width, _)| text += &format!("{name:>width$}"));
     for row in rows {
         text += &format!("\n{:<20}", row.fault.title());
-        columns().for_each(|(_, width, value)| text += &format!("{:>width$}", value(row)));
+        // The space keeps a long number apart from the one before it.
+        columns
+            .iter()
+            .for_each(|(_, width, value)| text += &format!(" {:>1$}", value(row), width - 1));
     }
-    let unknown = |count: fn(&Row) -> u64| rows.iter().map(count).sum::<u64>();
+    text + "\n\n"
+}
+
+pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
+    let Report { nodes, seconds, load, total, commands, rows, left_out, checks, .. } = report;
+    let mut columns = COLUMNS.to_vec();
+    columns.retain(|(name, ..)| enforce_targets || *name != TARGET_HEADING);
+    let mut text = format_rows("what happened", &columns, rows);
+    text += &format_rows("what clients saw", &CLIENT_COLUMNS, rows);
     text += &format!(
-        "\n\n{orders} orders in {seconds} s on {nodes} {}, {commands} commands in every log.\n\
-         ms: from the fault to the first new response.\n\
-         downtime budget: the longest failover as a share of the 8.64 s a day that 99.99 % allows.\n",
-        if *nodes == 1 { "node" } else { "nodes" },
+        "{} orders in {seconds} s on {} and {}, {commands} commands in every log.\n\
+         ms in the first table: from the fault to the first new response.\n\
+         downtime budget: the longest failover as a share of the 8.64 s a day that 99.99 % allows.\n\
+         backlog: from the fault until the waiting orders were answered, and no response was 100 ms late.\n",
+        total.orders,
+        count(*nodes, "node"),
+        count(load.symbols, "symbol"),
     );
-    let executed = unknown(|row| row.executed);
-    let not_executed = unknown(|row| row.not_executed);
-    if executed + not_executed > 0 {
+    if total.unknown > 0 {
         text += &format!(
-            "no response: the traders queried these orders, and sent none again. Executed: {executed}. Not executed: \
-             {not_executed}.\n"
+            "no response: the traders sent none of these orders again. Executed: {}. Not executed: {}.\n",
+            total.executed,
+            total.unknown - total.executed,
         );
+    }
+    if total.rejected() > 0 {
+        text += &format!("rejected: {}.\n", total.rejections_text());
     }
     left_out.iter().for_each(|line| text += &format!("{line}\n"));
     for Check { name, verdict } in checks {
@@ -64,14 +92,17 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     for line in report.all_violations().iter().chain(&missed) {
         text += &format!("! {line}\n");
     }
-    text += if !report.has_kept_guarantees() {
-        "failed: a guarantee was violated\n"
+    let (result, reason) = if !report.has_kept_guarantees() {
+        ("failed", "a guarantee was violated")
     } else if report.is_interrupted {
-        "incomplete: the drill was interrupted; the runs until then violated no guarantee\n"
+        ("incomplete", "the drill was interrupted; the runs until then violated no guarantee")
     } else if missed.is_empty() {
-        "passed: no acknowledged order is missing, none was executed twice\n"
+        ("passed", "no acknowledged order is missing, none was executed twice")
     } else {
-        "failed: nothing was lost, but it took too long\n"
+        ("failed", "nothing was lost, but it took too long")
     };
-    text
+    match load.shortfall() {
+        Some(shortfall) => format!("{text}{result}: {reason}; {shortfall}\n"),
+        None => format!("{text}{result}: {reason}\n"),
+    }
 }

@@ -1,12 +1,11 @@
 //! Tests of every report format on one small outcome.
 
-use crate::audited::{AuditEntry, AuditEvent};
-
-use super::super::check::{Finding, Violation};
+use super::super::check::{Difference, Finding};
 use super::super::failover::{Outcome, Run};
 use super::super::fault::Fault;
-use super::super::requests::{OrderKey, Requests};
+use super::super::requests::{Completion, OrderOutcome, Request, Requests};
 use super::super::roles::Role;
+use super::super::traders::Load;
 use super::super::verdict::{Check, Verdict};
 use super::{Report, html, json, junit, table};
 
@@ -20,6 +19,8 @@ fn run(number: u64, first_us: u64) -> Run {
         ended_us: signal_us + 900_000,
         first_us,
         return_us: 1_000,
+        ready_us: Some(400_000),
+        has_caught_up: true,
         elections: 1,
         ahead_ms: 0,
     }
@@ -28,24 +29,22 @@ fn run(number: u64, first_us: u64) -> Run {
 /// Two kills, with one order before the first, three during it, and one that was in flight for a long time.
 fn outcome() -> Outcome {
     let mut requests = Requests::default();
-    let orders = [
-        (9_990_000, 9_991_000, 0, vec![AuditEvent::Accepted { order: 1 }]),
-        (10_001_000, 10_004_000, 1, vec![AuditEvent::Accepted { order: 2 }]),
-        (10_001_500, 10_002_000, 0, vec![AuditEvent::Unknown, AuditEvent::Accepted { order: 3 }]),
-        (10_005_000, 10_006_000, 0, vec![AuditEvent::Unknown, AuditEvent::Absent]),
-        (20_000_000, 21_100_000, 2, vec![AuditEvent::Accepted { order: 4 }]),
-    ];
-    for ((sent_us, ended_us, node, whats), number) in orders.into_iter().zip(1..) {
-        requests.add(0, &AuditEntry::new(sent_us, node, number, AuditEvent::Sent)).unwrap();
-        for what in whats {
-            requests.add(0, &AuditEntry::new(ended_us, node, number, what)).unwrap();
-        }
+    let accepted = OrderOutcome::Accepted { order: 1 };
+    for (time_us, node, completion, outcome) in [
+        (9_990_000..9_991_000, 1, Completion::Response, accepted),
+        (10_001_000..10_004_000, 2, Completion::Response, accepted),
+        (10_001_500..10_002_000, 1, Completion::Closed, accepted),
+        (10_005_000..10_006_000, 1, Completion::Closed, OrderOutcome::Rejected { code: -2013 }),
+        (20_000_000..21_100_000, 3, Completion::Response, accepted),
+    ] {
+        requests.push(Request { node, completion, ..Request::example(time_us, outcome) });
     }
     Outcome {
         runs: vec![run(1, 4_123), run(2, 70_000)],
         requests,
         roles: vec![vec![(0, Role::Leader), (20_050_000, Role::Unreachable)], vec![], vec![]],
-        findings: Vec::new(),
+        load: Load { requested: 9, reached: 9, is_reached: true, symbols: 1 },
+        findings: vec![Finding { what: Difference::Unanswered, number: 2, node: 1 }],
         damages: Vec::new(),
         commands: 99,
         checks: Vec::new(),
@@ -56,8 +55,10 @@ fn outcome() -> Outcome {
 fn a_row_shows_what_became_of_the_orders_of_its_runs() {
     let report = Report::of(&outcome(), false);
     let [row] = &report.rows[..] else { panic!("{report:?}") };
-    assert_eq!((row.runs, row.elections, row.orders), (2, 2, 4), "the first order is of no run");
-    assert_eq!((row.unknown, row.executed, row.not_executed), (2, 1, 1));
+    assert_eq!((row.runs, row.elections, row.counts.orders), (2, 2, 5));
+    assert_eq!((row.counts.unknown, row.counts.executed, row.counts.rejected()), (2, 1, 0));
+    assert_eq!((row.backlog_us, row.ready_us), (Some(1_100_000), Some(400_000)));
+    assert_eq!(row.counts.latency_us.map(|us| us / 100_000), [0, 11, 11]);
     assert_eq!(row.first_us, [4_123, 70_000, 70_000]);
     assert_eq!((row.wait_us, row.budget_share()), (1_100_000, 9));
     assert!(report.has_passed());
@@ -69,6 +70,7 @@ fn a_row_shows_what_became_of_the_orders_of_its_runs() {
     let slowest = &row.slowest;
     assert_eq!((slowest.signal_bar, slowest.healed_bar, slowest.victim), (20, 50, 1));
     assert_eq!(slowest.responses[2][130], 1);
+    assert_eq!(slowest.latencies_us[130], 1_100_000);
     assert_eq!(slowest.roles[0], [(0, Role::Leader), (25, Role::Unreachable)]);
 }
 
@@ -90,11 +92,10 @@ fn text_and_html_show_targets_only_if_they_are_enforced() {
 #[test]
 fn a_lost_order_fails_every_form_and_no_text_becomes_markup() {
     let mut outcome = outcome();
-    let name = OrderKey { trader: 0, number: 2 };
-    outcome.findings.push(Finding { what: Violation::Lost, name, sent_us: 10_001_000, node: 3 });
+    outcome.findings.push(Finding { what: Difference::Lost, number: 1, node: 3 });
     outcome.damages.push("<b>\"a\" & 'b'</b>\u{1}".to_owned());
     let report = Report::of(&outcome, false);
-    assert_eq!(report.rows[0].lost, 1);
+    assert_eq!(report.rows[0].counts.lost, 1);
     assert!(
         !report.has_passed() && table(&report, false).contains("failed: a guarantee was violated")
     );
@@ -170,4 +171,43 @@ fn a_clock_that_moves_log_time_by_more_than_two_seconds_fails_the_drill() {
         assert_eq!(report.has_passed(), failures == 0);
         assert!(junit::suite(&report, false).contains(&format!("failures=\"{failures}\"")));
     }
+}
+
+#[test]
+fn orders_before_between_and_after_the_faults_are_each_in_one_row() {
+    let mut requests = Requests::default();
+    for sent_us in (0..30_000_000).step_by(100_000) {
+        requests.push(Request::example(sent_us..sent_us + 1, OrderOutcome::Accepted { order: 1 }));
+    }
+    let findings =
+        (0..300).map(|number| Finding { what: Difference::Lost, number, node: 1 }).collect();
+    let runs = vec![run(1, 4_000), Run { fault: Fault::Pause, ..run(2, 4_000) }];
+    let report = Report::of(&Outcome { runs, requests, findings, ..outcome() }, false);
+    let rows = Vec::from_iter(report.rows.iter().map(|row| (row.counts.orders, row.counts.lost)));
+    assert_eq!(rows, [(109, 109), (191, 191)]);
+    assert_eq!(report.violations.last().unwrap(), "and 290 more such orders");
+    assert!(report.left_out[0].contains("no order was in flight"));
+}
+
+#[test]
+fn an_executed_order_without_a_response_fails_only_a_planned_stop() {
+    for (fault, has_passed) in
+        [(Fault::Kill, true), (Fault::RollingRestart, false), (Fault::Encryption, false)]
+    {
+        let runs = vec![Run { fault, ..run(1, 4_000) }];
+        assert_eq!(Report::of(&Outcome { runs, ..outcome() }, false).has_passed(), has_passed);
+    }
+}
+
+#[test]
+fn a_load_that_was_not_reached_is_in_every_verdict_and_is_a_missed_target() {
+    let load = Load { requested: 43_000, reached: 2_000, is_reached: false, symbols: 100 };
+    let report = Report::of(&Outcome { load, runs: vec![run(1, 4_000)], ..outcome() }, false);
+    let shortfall = "the load was only 2000 orders a second, not 43000";
+    assert_eq!(report.missed(), [shortfall]);
+    assert!(table(&report, false).lines().last().unwrap().contains(shortfall));
+    assert!(html::page(&report, false).contains(&format!("{shortfall}.</h1>")));
+    assert!(html::page(&report, true).contains(">Failed<"));
+    assert!(junit::suite(&report, true).contains(&format!("<failure>{shortfall}")));
+    assert!(json::document(&report, true).contains("\"isPassed\": false"));
 }

@@ -1,12 +1,12 @@
 //! The guarantees of a standby, checked against the traders' responses, the logs of both sites and `lost.json`.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use serde_json::Value;
 
-use crate::check::{Violation, check};
+use crate::check::{Difference, Finding};
 use crate::ledger::Ledger;
-use crate::requests::{OrderKey, Requests};
+use crate::requests::{Requests, number_of};
 use crate::verdict::{Check, Verdict};
 
 /// A failed check names this many of its violations.
@@ -37,7 +37,10 @@ pub(super) struct LostOrder {
 #[derive(Debug, Default)]
 pub(super) struct LostFile {
     orders: Vec<LostOrder>,
-    trades: BTreeSet<u64>,
+    /// The ids of the orders whose cancel is lost.
+    canceled: BTreeSet<u64>,
+    /// By symbol.
+    trades: BTreeMap<String, BTreeSet<u64>>,
 }
 
 impl LostFile {
@@ -52,8 +55,12 @@ impl LostFile {
                 });
             }
             for fill in lists["fills"].as_array()? {
-                lost.trades.insert(fill["tradeId"].as_u64()?);
+                let trades = lost.trades.entry(fill["symbol"].as_str()?.to_owned()).or_default();
+                trades.insert(fill["tradeId"].as_u64()?);
             }
+            let closed = lists["orders"].as_array()?.iter().chain(lists["cancels"].as_array()?);
+            let canceled = closed.filter(|order| order["status"] == "CANCELED");
+            lost.canceled.extend(canceled.filter_map(|order| order["orderId"].as_u64()));
         }
         Some(lost)
     }
@@ -63,6 +70,8 @@ pub(super) struct Evidence {
     /// The first part of all client order ids.
     pub(super) name: String,
     pub(super) requests: Requests,
+    /// The differences between them and the final log.
+    pub(super) findings: Vec<Finding>,
     /// The first site's log before it rejoined, and its log at the end.
     pub(super) old_log: Ledger,
     pub(super) final_log: Ledger,
@@ -73,14 +82,9 @@ pub(super) struct Evidence {
     pub(super) lost_after_reboot: Vec<LostFile>,
 }
 
-/// The acknowledged orders that the final log lacks.
+/// The lost orders besides those that the rows of the report count.
 #[derive(Debug, Default)]
 pub(super) struct Loss {
-    /// Acknowledged before the site was lost.
-    pub(super) before_promotion: usize,
-    /// Acknowledged by the returning site before it was fenced.
-    pub(super) before_fence: usize,
-    pub(super) in_switchover: usize,
     /// Listed as lost, although no trader got a response that accepted them.
     pub(super) unacknowledged: usize,
     /// From the last command that the standby had to the last order of the lost site.
@@ -88,35 +92,34 @@ pub(super) struct Loss {
 }
 
 impl Evidence {
-    fn key_of(&self, order: &LostOrder) -> Option<OrderKey> {
-        OrderKey::parse(&self.name, &order.client_order_id)
+    fn key_of(&self, order: &LostOrder) -> Option<usize> {
+        number_of(&self.name, &order.client_order_id)
     }
 
-    fn with(&self, violation: Violation) -> HashSet<OrderKey> {
-        let findings = check(&self.requests, std::slice::from_ref(&self.final_log));
-        findings
+    fn with(&self, violation: Difference) -> HashSet<usize> {
+        self.findings
             .iter()
             .filter(|finding| finding.what == violation)
-            .map(|finding| finding.name)
+            .map(|finding| finding.number)
             .collect()
     }
 
+    /// The orders and cancels that the final log lacks, although they were acknowledged or are in the old log.
+    fn missing(&self) -> HashSet<usize> {
+        let in_old_log =
+            (0..self.requests.count()).filter(|number| self.old_log.orders.has(*number));
+        let only_old = in_old_log.filter(|number| !self.final_log.orders.has(*number));
+        only_old.chain(self.with(Difference::Lost)).collect()
+    }
+
     pub(super) fn loss(&self, disaster: &Takeover) -> Loss {
-        let missing = self.with(Violation::Lost);
+        let missing = self.with(Difference::Lost);
         let is_missing =
             |order: &&LostOrder| self.key_of(order).is_some_and(|key| missing.contains(&key));
-        let (before, after): (Vec<_>, Vec<_>) = self
-            .lost
-            .orders
-            .iter()
-            .filter(is_missing)
-            .partition(|order| order.time_ms <= disaster.requested_ms);
-        let last_ms = before.iter().map(|order| order.time_ms).max().unwrap_or(0);
+        let times = self.lost.orders.iter().filter(is_missing).map(|order| order.time_ms);
+        let last_ms = times.filter(|time_ms| *time_ms <= disaster.requested_ms).max().unwrap_or(0);
         Loss {
-            before_promotion: before.len(),
-            before_fence: after.len(),
-            unacknowledged: self.lost.orders.len() - before.len() - after.len(),
-            in_switchover: self.lost_in_switchover.orders.len(),
+            unacknowledged: self.missing().len() - missing.len(),
             span_ms: last_ms.saturating_sub(disaster.complete_until_ms),
         }
     }
@@ -133,25 +136,30 @@ impl Evidence {
     }
 
     fn check_lost_file(&self) -> Check {
-        let listed = HashSet::<OrderKey>::from_iter(
+        let listed = HashSet::<usize>::from_iter(
             self.lost.orders.iter().filter_map(|order| self.key_of(order)),
         );
-        let is_kept = |key: &&OrderKey| self.final_log.orders.contains_key(key);
-        let only_old = self.old_log.orders.keys().filter(|key| !is_kept(key)).copied();
-        let missing = HashSet::<OrderKey>::from_iter(only_old.chain(self.with(Violation::Lost)));
-        let unlisted =
-            missing.difference(&listed).map(|key| format!("order {key} is lost and not listed"));
+        let is_kept = |number: &&usize| self.final_log.orders.has(**number);
+        let missing = self.missing();
+        let is_listed_cancel = |number: usize| {
+            self.requests.get(number).is_cancel
+                && self.old_log.orders.ids_of(number).any(|id| self.lost.canceled.contains(&id))
+        };
+        let unlisted = missing.difference(&listed).filter(|number| !is_listed_cancel(**number));
+        let unlisted = unlisted.map(|number| format!("order {number} is lost and not listed"));
         let kept =
             listed.iter().filter(is_kept).map(|key| format!("order {key} is listed and not lost"));
-        let passed =
-            format!("it lists exactly the {} orders that only the old primary has", listed.len());
+        let passed = format!(
+            "it lists exactly the {} orders and cancels that only the old primary has",
+            missing.len()
+        );
         verdict("lost.json", unlisted.chain(kept), passed)
     }
 
     fn check_reboot(&self, disaster: &Takeover) -> Check {
         let listed = self.lost_after_reboot.iter().flat_map(|lost| &lost.orders);
         let listed = BTreeSet::from_iter(listed.map(|order| order.id));
-        let missing = self.with(Violation::Lost);
+        let missing = self.with(Difference::Lost);
         let unlisted = self.lost.orders.iter().filter(|order| {
             order.time_ms <= disaster.requested_ms
                 && self.key_of(order).is_some_and(|key| missing.contains(&key))
@@ -183,12 +191,16 @@ impl Evidence {
     }
 
     fn check_ids(&self) -> Check {
-        let orders = BTreeSet::from_iter(self.final_log.orders.values().flatten());
-        let reused_orders = self.lost.orders.iter().filter(|order| orders.contains(&order.id));
-        let reused_orders =
-            reused_orders.map(|order| format!("order id {} is used twice", order.id));
-        let reused_trades = self.lost.trades.intersection(&self.final_log.trades);
-        let reused_trades = reused_trades.map(|id| format!("trade id {id} is used twice"));
+        let Ledger { orders, instruments, trades, .. } = &self.final_log;
+        let lost_ids = BTreeSet::from_iter(self.lost.orders.iter().map(|order| order.id));
+        let ids = (0..self.requests.count()).flat_map(|number| orders.ids_of(number));
+        let reused_orders = ids.filter(|id| lost_ids.contains(id));
+        let reused_orders = reused_orders.map(|id| format!("order id {id} is used twice"));
+        let reused_trades = self.lost.trades.iter().flat_map(|(symbol, lost)| {
+            let ids = instruments.get(symbol).and_then(|instrument| trades.get(instrument));
+            let reused = ids.into_iter().flatten().filter(|id| lost.contains(id));
+            reused.map(move |id| format!("trade id {id} of {symbol} is used twice"))
+        });
         verdict(
             "ids",
             reused_orders.chain(reused_trades),
@@ -207,7 +219,7 @@ impl Evidence {
 
     fn check_responses(&self) -> Check {
         let mut violations = Vec::new();
-        for what in [Violation::Twice, Violation::Denied] {
+        for what in [Difference::Twice, Difference::Denied] {
             violations
                 .extend(self.with(what).iter().map(|key| format!("order {key} {}", what.as_str())));
         }
@@ -235,7 +247,9 @@ fn verdict(name: &'static str, violations: impl Iterator<Item = String>, passed:
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::audited::{AuditEntry, AuditEvent};
+    use crate::check::check;
+    use crate::requests::{OrderOutcome, Request};
+    use protocol::InstrumentId;
 
     const DISASTER: Takeover = Takeover {
         began_us: 0,
@@ -245,34 +259,38 @@ mod tests {
         reported_lag_ms: Some(300),
     };
 
-    fn key(number: u32) -> OrderKey {
-        OrderKey { trader: 0, number }
-    }
-
     fn lost_order(number: u32, time_ms: u64) -> LostOrder {
-        LostOrder { client_order_id: format!("d-0-{number}"), id: number.into(), time_ms }
+        LostOrder { client_order_id: format!("d-{number}"), id: number.into(), time_ms }
     }
 
-    /// Order 1 is in both logs, 2 and 3 are lost, and 4 is placed on the new primary.
+    /// Orders 0 and 1 are in both logs, 2 and 3 are lost, and 4 is placed on the new primary. 5 is a lost cancel of 1.
     fn evidence() -> Evidence {
         let mut requests = Requests::default();
         let mut old_log = Ledger::default();
         let mut final_log = Ledger::default();
-        for (number, order) in [(1, 1), (2, 2), (3, 3), (4, 1_002)] {
-            for event in [AuditEvent::Sent, AuditEvent::Accepted { order }] {
-                requests.add(0, &AuditEntry::new(1, 0, number, event)).unwrap();
+        final_log.instruments.insert("A".to_owned(), InstrumentId(1));
+        for (number, order) in [8, 1, 2, 3, 1_002, 1].into_iter().enumerate() {
+            let request = Request::example(1..2, OrderOutcome::Accepted { order });
+            requests.push(Request { is_cancel: number == 5, ..request });
+            if number != 4 {
+                old_log.orders.add(number, order);
             }
-            old_log.orders.extend((number < 4).then(|| (key(number), vec![order])));
-            final_log.orders.extend([1, 4].contains(&number).then(|| (key(number), vec![order])));
+            if [0, 1, 4].contains(&number) {
+                final_log.orders.add(number, order);
+            }
         }
-        let lost =
-            LostFile { orders: vec![lost_order(2, 150), lost_order(3, 250)], trades: [7].into() };
+        let lost = LostFile {
+            orders: vec![lost_order(2, 150), lost_order(3, 250)],
+            canceled: [1].into(),
+            trades: [("A".to_owned(), [7].into())].into(),
+        };
         let lost_in_switchover = LostFile::default();
         let lost_after_reboot =
             vec![LostFile { orders: lost.orders.clone(), ..LostFile::default() }];
         Evidence {
             name: "d".to_owned(),
             requests,
+            findings: Vec::new(),
             old_log,
             final_log,
             lost,
@@ -285,6 +303,7 @@ mod tests {
     fn assert_fails(plant: impl FnOnce(&mut Evidence), expected: &[&str]) {
         let mut evidence = evidence();
         plant(&mut evidence);
+        evidence.findings = check(&evidence.requests, std::slice::from_ref(&evidence.final_log));
         let checks = evidence.checks(&DISASTER);
         let failed = checks.iter().filter(|check| !check.verdict.failures().is_empty());
         assert_eq!(Vec::from_iter(failed.map(|check| check.name)), expected);
@@ -294,7 +313,8 @@ mod tests {
     fn each_violation_fails_its_check() {
         assert_fails(|_| {}, &[]);
         assert_fails(|evidence| drop(evidence.lost.orders.pop()), &["lost.json"]);
-        assert_fails(|evidence| drop(evidence.final_log.orders.remove(&key(4))), &["lost.json"]);
+        assert_fails(|evidence| evidence.requests.push(*evidence.requests.get(4)), &["lost.json"]);
+        assert_fails(|evidence| evidence.lost.canceled.clear(), &["lost.json"]);
         assert_fails(
             |evidence| evidence.lost.orders.push(lost_order(1, 150)),
             &["lost.json", "ids"],
@@ -303,14 +323,18 @@ mod tests {
         assert_fails(|evidence| evidence.lost.orders[1].time_ms = 800, &["reported loss"]);
         assert_fails(|evidence| evidence.lost.orders[1].id = 1_002, &["reboot", "ids"]);
         assert_fails(|evidence| drop(evidence.lost_after_reboot[0].orders.pop()), &["reboot"]);
-        assert_fails(|evidence| evidence.final_log.trades = [7].into(), &["ids"]);
+        assert_fails(
+            |evidence| evidence.final_log.trades = [(InstrumentId(1), vec![7])].into(),
+            &["ids"],
+        );
+        assert_fails(
+            |evidence| evidence.final_log.trades = [(InstrumentId(2), vec![7])].into(),
+            &[],
+        );
         assert_fails(
             |evidence| evidence.lost_in_switchover.orders.push(lost_order(4, 1)),
             &["switchover"],
         );
-        assert_fails(
-            |evidence| evidence.final_log.orders.get_mut(&key(1)).unwrap().push(9),
-            &["logs"],
-        );
+        assert_fails(|evidence| evidence.final_log.orders.add(1, 9), &["logs"]);
     }
 }

@@ -11,17 +11,18 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use load::failover::FailoverOptions;
 use serde_json::{Value, json};
 
+use crate::check::check;
 use crate::cluster::{Layout, ManagedCluster, NodeAction, StartNodes};
 use crate::cluster_client::ClusterClient;
-use crate::failover::accepted_after;
 use crate::injector::interrupt_check;
 use crate::ledger::Ledger;
 use crate::links::Rule;
 use crate::options::DrillStandby;
 use crate::scratch::Scratch;
-use crate::traders::{self, TraderOptions, Traders};
+use crate::traders::{self, Traders};
 use checks::{Evidence, LostFile, Takeover};
 use report::Report;
 
@@ -48,7 +49,7 @@ pub fn standby(
         .with_context(|| format!("the drill failed; logs are in {}", scratch.path.display()))?;
     write!(out, "{}", report.text())?;
     if scratch.is_kept {
-        writeln!(out, "logs and traders' files: {}", scratch.path.display())?;
+        writeln!(out, "logs and orders.csv: {}", scratch.path.display())?;
     }
     args.report.iter().try_for_each(|file| report.write(file))?;
     Ok(report.has_passed())
@@ -67,21 +68,24 @@ fn run(
 ) -> Result<Report> {
     let nodes = usize::from(args.nodes);
     progress("the primary and its standby start");
-    let layout = Layout { has_standby: true, ..scratch.layout(nodes, None) };
+    let layout = Layout {
+        has_standby: true,
+        symbols: traders::symbols_for(args.load),
+        ..scratch.layout(nodes, None)
+    };
     let mut sites = start(layout, &mut interrupt_check(signals))?;
     let client = sites.client().clone();
     let name = format!("drill{:x}", unix_time().as_secs());
     let credentials = sites.credentials(traders::count(nodes))?;
-    let options = TraderOptions {
-        drill: name.clone(),
+    let traders = Traders::start(FailoverOptions {
+        nodes: client.ws(),
         credentials,
-        symbol: sites.symbol()?,
-        rate: args.load,
-    };
-    let epoch = Instant::now();
-    let traders = Traders::start(&client.ws(), &scratch.path, &options, epoch)?;
+        symbols: sites.symbols()?,
+        rate: args.load.into(),
+        name: name.clone(),
+    })?;
     let delay = Rule::Delayed(Duration::from_millis(args.delay));
-    let mut drill = Drill { traders, sites, client, standby: nodes + 1, delay, epoch, signals };
+    let mut drill = Drill { traders, sites, client, standby: nodes + 1, delay, signals };
     drill.set_links(delay)?;
     // A link counts on its shortest round trip, so one from before the delay would overstate the lag.
     drill.act(drill.standby, NodeAction::Stop)?;
@@ -94,22 +98,28 @@ fn run(
     let read_copy = |node| read_lost(&drill.sites.rejoin_copy(node, drill.standby)?);
     let lost_after_reboot = (1..drill.standby).map(read_copy).collect::<Result<_>>()?;
     progress("the old primary returns, is fenced, and rejoins as the standby");
+    let returning_us = drill.now_us();
     drill.return_old_primary()?;
+    let returned_us = drill.now_us();
     let old_log = Ledger::read(&drill.sites.folder(RETURNING)?, &name)?;
     let lost = drill.rejoin(RETURNING, drill.standby)?;
     drill.act(RETURNING, NodeAction::Start)?;
     drill.trade_undisturbed(RETURNING)?;
     progress("a planned switchover goes back to the first site");
+    drill.traders.send_burst(drill.standby);
     let switchover = drill.promote(RETURNING, false, drill.now_us())?;
     drill.act(drill.standby, NodeAction::Stop)?;
     let lost_in_switchover = drill.rejoin(drill.standby, RETURNING)?;
 
+    // The traders catch up with their schedule.
+    thread::sleep(CALM);
     progress("comparing the logs with the traders' responses");
     let Drill { traders, mut sites, .. } = drill;
-    let requests = traders.finish()?;
+    let (requests, load) = traders.finish()?;
     let final_log = Ledger::read(&sites.folders()?[RETURNING - 1], &name)?;
     let evidence = Evidence {
         name,
+        findings: check(&requests, std::slice::from_ref(&final_log)),
         requests,
         old_log,
         final_log,
@@ -117,7 +127,18 @@ fn run(
         lost_after_reboot,
         lost_in_switchover,
     };
-    Ok(Report::of(args, lags_ms, [disaster, switchover], &evidence))
+    let report = Report::of(
+        args,
+        load,
+        lags_ms,
+        [disaster, switchover],
+        returning_us..returned_us,
+        &evidence,
+    );
+    if !report.has_passed() {
+        evidence.requests.write_to(&scratch.path)?;
+    }
+    Ok(report)
 }
 
 fn unix_time() -> Duration {
@@ -132,13 +153,12 @@ struct Drill<'a> {
     /// The number of the second site's node. The first site has those before it.
     standby: usize,
     delay: Rule,
-    epoch: Instant,
     signals: &'a Signals,
 }
 
 impl Drill<'_> {
     fn now_us(&self) -> u64 {
-        self.epoch.elapsed().as_micros() as u64
+        self.traders.now_us()
     }
 
     fn act(&mut self, node: usize, action: NodeAction) -> Result<()> {
@@ -174,7 +194,7 @@ impl Drill<'_> {
     fn trade_undisturbed(&mut self, standby: usize) -> Result<Vec<u64>> {
         let began_us = self.now_us();
         self.wait_for("an order", |drill| {
-            Ok(accepted_after(drill.traders.read()?, began_us).next().map(drop))
+            Ok(drill.traders.requests()?.accepted_after(began_us).next().map(drop))
         })?;
         let lag_ms = |drill: &Self| {
             let status = drill.site_status(standby)?;
@@ -195,6 +215,7 @@ impl Drill<'_> {
     fn lose_primary(&mut self) -> Result<Takeover> {
         // What is on the wire is lost with the site.
         self.set_links(Rule::Held)?;
+        self.traders.send_burst(1);
         let began_us = self.now_us();
         (1..self.standby).try_for_each(|node| self.act(node, NodeAction::Kill))?;
         (1..self.standby).try_for_each(|node| self.act(node, NodeAction::Reboot))?;
@@ -207,7 +228,8 @@ impl Drill<'_> {
         let response =
             self.client.admin(node, "POST", "standby/promote", &json!({ "force": force }))?;
         let first_us = self.wait_for("an order on the new primary", |drill| {
-            let accepted = accepted_after(drill.traders.read()?, began_us);
+            let requests = drill.traders.requests()?;
+            let accepted = requests.accepted_after(began_us);
             let on_node = accepted.filter(|request| usize::from(request.node) == node);
             Ok(on_node.map(|request| request.ended_us).min())
         })?;
@@ -231,7 +253,7 @@ impl Drill<'_> {
         }
         let fenced_us = self.now_us();
         self.wait_for("the new primary to go on trading", |drill| {
-            Ok(accepted_after(drill.traders.read()?, fenced_us).next().map(drop))
+            Ok(drill.traders.requests()?.accepted_after(fenced_us).next().map(drop))
         })?;
         (1..self.standby).try_for_each(|node| self.act(node, NodeAction::Stop))
     }

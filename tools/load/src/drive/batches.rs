@@ -45,7 +45,7 @@ impl Batches {
     fn encode(&mut self, count: u64, timestamp_ms: u64) -> Result<usize, LoadError> {
         self.0.wake_ups += 1;
         let connection = self.0.wake_ups % self.0.connections.len();
-        if !(0..count).all(|_| self.0.send(connection, timestamp_ms)) {
+        if !(0..count).all(|_| self.0.send(connection, timestamp_ms, 0)) {
             return Err(LoadError::Options("a batch above the limit of orders in flight"));
         }
         Ok(connection)

@@ -17,6 +17,25 @@ pub(super) enum Outcome {
     },
 }
 
+/// The parts of a response that are compared with the exchange's log.
+pub(super) struct ResponseReport {
+    pub(super) number: u64,
+    pub(super) received_ns: u64,
+    pub(super) status: u16,
+    /// The order id, or the error code.
+    pub(super) result: Result<u64, i64>,
+}
+
+impl ResponseReport {
+    pub(super) fn of(head: scan::ResponseHead, message: &[u8], received_ns: u64) -> ResponseReport {
+        let result = match head.status {
+            200 => Ok(scan::number_after(message, b"\"orderId\":").unwrap_or(0)),
+            _ => Err(error_code(message)),
+        };
+        ResponseReport { number: head.id, received_ns, status: head.status as u16, result }
+    }
+}
+
 #[derive(Deserialize)]
 struct ErrorResponse {
     error: ErrorBody,
