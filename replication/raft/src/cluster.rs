@@ -41,6 +41,7 @@ use raft::eraftpb::MessageType;
 use raft::{RawNode, Ready, StateRole};
 use store::{ClusterFacts, Error, HardStateFacts, HardStateFile, Tail};
 
+use crate::batching::BatchDelay;
 use crate::clock::ClockReading;
 use crate::codec::{self, PeerMessage};
 use crate::command_log::{CommandLogOptions, CommandLogSyncer};
@@ -129,6 +130,7 @@ pub struct Cluster {
     election: Election,
     proposal_queues: ProposalQueues,
     proposal_base: ProposalBase,
+    batch_delay: BatchDelay,
     pending_ready: Option<PendingReady>,
     /// Batches to forward to the leader in the next `advance`.
     forwards: Vec<(NodeId, Vec<u8>)>,
@@ -159,6 +161,7 @@ impl Cluster {
             election: Election::new(now.monotonic),
             proposal_queues: ProposalQueues::new(options.proposal_queue_bytes_max),
             proposal_base: ProposalBase::default(),
+            batch_delay: BatchDelay::default(),
             pending_ready: None,
             forwards: Vec::new(),
             read_requests: ReadIndexRequests::default(),
@@ -278,6 +281,7 @@ impl Cluster {
                 self.propose_entry(first, 1, stamp)?;
             }
         }
+        self.batch_delay.commands += u64::from(count);
         self.propose_entry(records, count, stamp)
     }
 
@@ -395,8 +399,11 @@ impl Cluster {
         if self.pending_ready.is_none() {
             self.run_ticks()?;
             self.send_non_raft(send);
-            self.drain_proposal_queues()?;
+            if self.batch_delay_ns() == 0 {
+                self.drain_proposal_queues()?;
+            }
             self.log_tick()?;
+            self.batch_delay.end_poll(self.now.monotonic);
         }
         self.process_ready(send)?;
         self.read_requests.complete(&self.committed);
@@ -468,11 +475,13 @@ impl Replication for Cluster {
             if !self.is_member_linked(leader) {
                 return Err(ProposeError::NoLeader);
             }
-            self.forwards.push((node_of(leader), records.to_vec()));
+            self.forward(node_of(leader), records);
+            self.batch_delay.commands += u64::from(count);
             return Ok(());
         }
         self.may_propose()?;
-        if !self.proposal_queues.is_empty() {
+        // The queues join the further batches of an iteration into one entry.
+        if !self.proposal_queues.is_empty() || self.batch_delay.commands > 1 {
             self.proposal_queues.offer(self.node, records);
             return Ok(());
         }
@@ -528,6 +537,14 @@ impl Replication for Cluster {
 
     fn set_election_timeout(&mut self, timeout: u64) {
         self.election.set_timeout(timeout);
+    }
+
+    fn enable_batch_delay(&mut self) {
+        self.batch_delay.is_enabled = true;
+    }
+
+    fn batch_delay_ns(&self) -> u64 {
+        self.batch_delay.remaining_ns(self.now.monotonic)
     }
 
     fn request_read_index(&mut self, request_id: u64) {

@@ -16,6 +16,7 @@
 //! | `disk_entries` | reads older frames for nodes that catch up |
 //! | `election` | election timing |
 //! | `proposal_queues` | commands queued at the leader |
+//! | `batching` | the delay between batches on shared cores |
 //! | `codec` | the wire format of messages between nodes |
 //! | [`transport`] | the links between the nodes of a cluster |
 //! | `resolver` | looks host names up without blocking the links |
@@ -24,6 +25,7 @@
 //! | `flush` | flushing the log to disk |
 //! | `clock` | clock readings and stamps |
 
+mod batching;
 mod clock;
 pub mod cluster;
 mod codec;
@@ -190,6 +192,14 @@ pub trait Replication: Send {
 
     /// How long a leader may be silent, and how long an election may take, in nanoseconds.
     fn set_election_timeout(&mut self, _timeout: u64) {}
+
+    /// Lets commands wait briefly under load, so that batches grow. It is for machines with few cores.
+    fn enable_batch_delay(&mut self) {}
+
+    /// The nanoseconds from the last `tick` for which further commands should stay in their rings.
+    fn batch_delay_ns(&self) -> u64 {
+        0
+    }
 
     /// Sends a read index request: how far is the log committed cluster-wide? The result appears in
     /// `status().read`. A higher id replaces a lower one. Retry if no result comes.

@@ -18,6 +18,7 @@
 //! - A working link is never replaced, so a second process with the number of a node cannot take its place.
 //! - Links are authenticated. They are encrypted if neither node has [`Encryption::Off`].
 
+use std::cell::Cell;
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, IoSlice, PipeReader, PipeWriter, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -118,6 +119,9 @@ pub struct Transport {
     random: SystemRandom,
     chunk: Vec<u8>,
     rules: u32,
+    /// The last wait found no new connection, and no wake-up. Each saves a system call in the next `receive`.
+    is_listener_idle: Cell<bool>,
+    is_waker_idle: Cell<bool>,
 }
 
 struct Peer {
@@ -157,6 +161,8 @@ impl Transport {
             random: SystemRandom::new(),
             chunk: vec![0; CHUNK_BYTES],
             rules: 0,
+            is_listener_idle: Cell::new(false),
+            is_waker_idle: Cell::new(false),
         })
     }
 
@@ -217,7 +223,12 @@ impl Transport {
             tv_nsec: time.subsec_nanos().into(),
         };
         match poll(&mut sources, Some(&time)) {
-            Ok(_) | Err(Errno::INTR) => Ok(()),
+            Ok(_) => {
+                self.is_listener_idle.set(sources[0].revents().is_empty());
+                self.is_waker_idle.set(sources[1].revents().is_empty());
+                Ok(())
+            }
+            Err(Errno::INTR) => Ok(()),
             Err(error) => Err(error.into()),
         }
     }
@@ -228,12 +239,16 @@ impl Transport {
         mut take: impl FnMut(NodeId, LinkEvent<'_>) -> Result<(), E>,
     ) -> Result<(), E> {
         let now = Instant::now();
-        // The number of wake-ups does not matter.
-        let _ = rustix::io::read(&self.waker.0.reader, &mut [0; 1_024]);
+        if !self.is_waker_idle.take() {
+            // The number of wake-ups does not matter.
+            let _ = rustix::io::read(&self.waker.0.reader, &mut [0; 1_024]);
+        }
         for peer in &mut self.peers {
             peer.receive(now, &mut self.chunk, &mut take)?;
         }
-        self.accept(now);
+        if !self.is_listener_idle.take() {
+            self.accept(now);
+        }
         self.dial(now);
         for mut pending in std::mem::take(&mut self.pending_links) {
             match pending.advance(&self.options, now) {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use bus::Waker;
@@ -27,6 +28,8 @@ use crate::flags::Flags;
 
 /// The most batches to propose before they are written.
 const BATCHES_PER_POLL_MAX: usize = 16;
+/// The same in a cluster, whose batches have at most 31 commands.
+const CLUSTER_BATCHES_PER_POLL_MAX: usize = 128;
 /// Proposals count as lost when none was executed for this long, or for an election timeout if that is
 /// longer.
 const LOST_AFTER_NS: u64 = 300_000_000;
@@ -182,11 +185,11 @@ impl Ingest {
             if self.flags.is_skip_requested.load(Ordering::Acquire) {
                 self.propose_skip(now.monotonic)?;
             }
-            for _ in 0..BATCHES_PER_POLL_MAX {
-                match self.propose()? {
-                    true => proposed = true,
-                    false => break,
+            for _ in 0..self.batches_max() {
+                if !self.propose()? {
+                    break;
                 }
+                proposed = true;
             }
         }
         if let Some(times) = &mut self.times {
@@ -212,6 +215,23 @@ impl Ingest {
         self.report_clock();
         self.report_unreadable();
         Ok(proposed)
+    }
+
+    fn batches_max(&self) -> usize {
+        match self.links {
+            None => BATCHES_PER_POLL_MAX,
+            Some(_) if self.batch_delay().is_zero() => CLUSTER_BATCHES_PER_POLL_MAX,
+            Some(_) => 0,
+        }
+    }
+
+    pub(crate) fn enable_batch_delay(&mut self) {
+        self.replication.enable_batch_delay();
+    }
+
+    /// For how long after the start of the last iteration it takes no commands.
+    pub(crate) fn batch_delay(&self) -> Duration {
+        Duration::from_nanos(self.replication.batch_delay_ns())
     }
 
     /// The links to other nodes, if there are any.

@@ -88,6 +88,9 @@ impl RunningNode {
             }
             Stages::Fused(stage.spawn(move |_| fused.run())?)
         } else {
+            if threads.is_fused {
+                ingest.enable_batch_delay();
+            }
             let first = Stage::new("ingest", 0, threads, &waker, &requests);
             let second = Stage::new("apply", 1, threads, &apply_waker, &requests);
             let wake_apply = apply_waker.clone();
@@ -230,11 +233,16 @@ fn run_ingest(mut ingest: Ingest, stage: &Stage, next: &Waker) -> Result<Ingest>
         if now_committed != std::mem::replace(&mut committed, now_committed) {
             next.wake();
         }
-        if busy {
+        if let Some(links) = ingest.links() {
+            if ingest.batch_delay().is_zero() {
+                let has_work = || ingest.has_work() || stage.is_stopped();
+                stage.waker.sleep(has_work, || links.wait(PARK_TIMEOUT)).transpose()?;
+            } else {
+                // Producers need not wake this thread, because their commands would wait anyway.
+                links.wait(ingest.batch_delay())?;
+            }
+        } else if busy {
             idle.busy();
-        } else if let Some(links) = ingest.links() {
-            let has_work = || ingest.has_work() || stage.is_stopped();
-            stage.waker.sleep(has_work, || links.wait(PARK_TIMEOUT)).transpose()?;
         } else if idle.wait() {
             stage.park(|| ingest.has_work() || stage.is_stopped());
         }

@@ -10,6 +10,8 @@ use crate::codec::{self, Greeting, PeerRejection};
 use crate::members::node_of;
 use crate::{MemberStatus, NodeId};
 
+const FORWARD_BYTES_MAX: usize = 256 << 10;
+
 /// Orders logs by term and index. Of two logs of one history, the greater one has everything committed.
 pub(super) fn log_end(tail: &Tail) -> (u64, u64) {
     (tail.term.max(1), tail.index)
@@ -57,6 +59,18 @@ impl Cluster {
             if self.is_member_linked(message.to) && codec::put_raft(&mut self.message, &message) {
                 send(node_of(message.to), &self.message);
             }
+        }
+    }
+
+    /// Queues commands for the leader. Those of one iteration share a message, as far as they fit.
+    pub(super) fn forward(&mut self, leader: NodeId, records: &[u8]) {
+        match self.forwards.last_mut() {
+            Some((to, batch))
+                if *to == leader && batch.len() + records.len() <= FORWARD_BYTES_MAX =>
+            {
+                batch.extend_from_slice(records);
+            }
+            _ => self.forwards.push((leader, records.to_vec())),
         }
     }
 

@@ -271,6 +271,9 @@ impl Host {
         let reading = self.reading(now);
         let opened = Cluster::open_with(&storage, log, facts, &options, reading, faults);
         let opened = opened.and_then(|(mut cluster, _)| {
+            if random.is_multiple_of(2) {
+                cluster.enable_batch_delay();
+            }
             cluster.trust_events(self.events_end)?;
             let Status { committed, tail, .. } = cluster.status();
             assert!(committed.sequence >= self.events_end.min(tail.sequence));
