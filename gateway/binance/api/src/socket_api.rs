@@ -11,7 +11,7 @@ use gateway_core::error::ApiError;
 use gateway_core::gateway::{ConnectionPermit, is_slice_over};
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::options::Time;
-use gateway_core::request_log::{LoggedRequest, Received, Via};
+use gateway_core::request_log::{LoggedRequest, Received, RequestLog, Via};
 use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
@@ -367,7 +367,9 @@ impl Session<'_> {
         let handler = self.api.usual_orders?;
         let (caller, _) = self.logged_on.as_ref()?;
         // The request log keeps the parameters as text.
-        if core.state.shared.request_log.is_some() {
+        if core.state.shared.request_log.is_some()
+            && !core.state.accounts.keys.get(&caller.key).is_some_and(RequestLog::omits)
+        {
             return None;
         }
         let mut order = UsualOrder::default();

@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use accounts::Accounts;
+use accounts::{Accounts, Key};
 use methods::{Kind, Method};
 use parking_lot::Mutex;
 use protocol::command::key_permission;
@@ -127,7 +127,12 @@ impl RequestLog {
         options.logs_requests.then(|| Arc::new(RequestLog { state, is_recorded }))
     }
 
-    /// Returns `None` for a request with an unlimited key.
+    /// Whether the requests of this key are left out.
+    pub fn omits(key: &Key) -> bool {
+        key.may(key_permission::UNLIMITED)
+    }
+
+    /// Returns `None` for a request that is left out.
     pub fn begin<'p>(
         self: &Arc<Self>,
         accounts: &Accounts,
@@ -137,7 +142,7 @@ impl RequestLog {
     ) -> Option<Box<LoggedRequest>> {
         let named = received.key.map_or(received.session, |key| ApiKey::new(key).ok());
         let key = named.and_then(|key| accounts.keys.get(&key));
-        if key.is_some_and(|key| key.may(key_permission::UNLIMITED)) {
+        if key.is_some_and(RequestLog::omits) {
             return None;
         }
         let account = key.and_then(|key| accounts.account(key.account));

@@ -115,6 +115,24 @@ fn requests_and_faults_are_shown_without_secrets_and_without_the_bots_of_the_dem
 }
 
 #[test]
+fn the_usual_order_of_a_session_is_listed_unless_its_key_is_unlimited() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
+    let unlimited = server.key("demo-b", &["TRADE", "USER_DATA", "UNLIMITED"]);
+    for (name, key) in [("listed", server.demo_key("A")), ("omitted", unlimited)] {
+        let mut socket = server.logged_on(&key);
+        let order = json!({
+            "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "price": "99",
+            "quantity": "1", "newClientOrderId": name, "timestamp": sdk::unix_ms(),
+        });
+        socket.ok("order.place", &order);
+    }
+    let requests = server.admin("GET", "requests", &Value::Null).ok().to_string();
+    assert!(requests.contains("newClientOrderId=listed"), "{requests}");
+    assert!(!requests.contains("omitted"), "{requests}");
+}
+
+#[test]
 fn an_exchange_that_is_no_demo_keeps_no_requests() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::quiet(folder.path(), "").start();
