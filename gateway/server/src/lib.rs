@@ -16,6 +16,7 @@ mod readiness;
 pub mod server;
 mod sse;
 mod tasks;
+mod view_batches;
 mod web_ui;
 
 pub use apis::Apis;

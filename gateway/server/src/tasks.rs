@@ -15,6 +15,8 @@ use tokio::runtime::Handle;
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::view_batches::{Demand, ViewBatches};
+
 /// How often a feed is polled. Its writer may be another process, which cannot wake us.
 const FEED_INTERVAL: Duration = Duration::from_millis(20);
 /// The same while a client wants each update. The timer rounds it up to the next millisecond.
@@ -25,10 +27,6 @@ const ABSENT_FEED_INTERVAL: Duration = Duration::from_millis(250);
 const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
 /// How often latency samples are aggregated.
 const AGGREGATE_INTERVAL: Duration = Duration::from_millis(20);
-/// While events keep coming, the view thread collects them for this long instead of being woken for each: under load,
-/// and without subscribers.
-const LOADED_BATCH_INTERVAL: Duration = Duration::from_millis(1);
-const UNWATCHED_BATCH_INTERVAL: Duration = Duration::from_millis(5);
 const VIRTUAL_BACKGROUND_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The interval of a task for which no client of `certify` waits. On its virtual clock, each timer is a stop of the clock.
@@ -74,7 +72,8 @@ pub(crate) async fn forward_wake_ups(mut wake_pipe: pipe::Receiver, gateway: Arc
 /// Reads the event log and runs queries on the view thread. Returns only if reading fails.
 pub(crate) async fn pump_views(gateway: Arc<Gateway>) -> EventLogError {
     offer_inline_reading(&gateway);
-    let (queue, mut position, mut moved_at) = (&gateway.view_queue, 0, Instant::now());
+    let queue = &gateway.view_queue;
+    let mut batches = ViewBatches::new(Instant::now());
     loop {
         match run_view_slice(&gateway) {
             Err(broken) => return broken,
@@ -84,11 +83,7 @@ pub(crate) async fn pump_views(gateway: Arc<Gateway>) -> EventLogError {
             }
             Ok(false) => {}
         }
-        let has_moved = std::mem::replace(&mut position, queue.readable()) != position;
-        let is_busy = has_moved
-            && std::mem::replace(&mut moved_at, Instant::now()).elapsed()
-                < 2 * UNWATCHED_BATCH_INTERVAL;
-        let batch = is_busy.then(|| batch_interval(&gateway)).flatten();
+        let batch = batches.next(Instant::now(), queue.readable(), || demand_for_views(&gateway));
         tokio::select! {
             () = queue.job_added.notified() => {}
             () = queue.events.wait(|| gateway.views().has_work()), if batch.is_none() => {}
@@ -123,14 +118,12 @@ fn run_view_slice(gateway: &Gateway) -> Result<bool, EventLogError> {
     Ok(false)
 }
 
-/// Returns how long the view thread may collect events. Subscribers get their messages at once unless the gateway is
-/// under load, and a mirror or a query waits for the views.
-fn batch_interval(gateway: &Gateway) -> Option<Duration> {
-    match gateway.scheduler.is_under_load() {
-        _ if gateway.host.mirrors.is_some() || gateway.view_queue.job_count() > 0 => None,
-        true => Some(LOADED_BATCH_INTERVAL),
-        false => (!gateway.views().has_subscribers()).then_some(UNWATCHED_BATCH_INTERVAL),
-    }
+fn demand_for_views(gateway: &Gateway) -> Demand {
+    let is_awaited = gateway.host.mirrors.is_some() || gateway.view_queue.job_count() > 0;
+    let is_under_load = gateway.scheduler.is_under_load();
+    let mut core = gateway.views();
+    let was_read = core.take_was_read();
+    Demand { is_awaited, is_under_load, was_read, has_subscribers: core.has_subscribers() }
 }
 
 /// Reads the feed's log as it grows.

@@ -57,6 +57,7 @@ pub struct ViewCore {
     /// The end of the events that are all applied, and of those that are being applied.
     position: u64,
     target: u64,
+    was_read: bool,
     sweep: Sweep,
     order_books_used: Sequence,
     /// Not empty while the order-by-order books are being rebuilt.
@@ -98,6 +99,7 @@ impl ViewCore {
             link,
             position,
             target: position,
+            was_read: false,
             sweep: Sweep::default(),
             order_books_used: views.sequence,
             awaiting_order_books: Vec::new(),
@@ -140,6 +142,7 @@ impl ViewCore {
     pub fn pump(&mut self) -> Result<bool, EventLogError> {
         if self.target == self.position {
             if let Some(job) = self.queue.pop_due(self.position) {
+                self.was_read = true;
                 job(self);
                 return Ok(true);
             }
@@ -174,6 +177,11 @@ impl ViewCore {
         self.apis.each().any(|api| api.has_subscribers())
     }
 
+    /// Whether a request has waited for the views since the last call.
+    pub fn take_was_read(&mut self) -> bool {
+        std::mem::take(&mut self.was_read)
+    }
+
     /// Brings the views to an order thread's position and command, if that is quick: no job waits, and at most a few
     /// commands are missing, which nobody subscribes to. Returns whether they are there.
     pub(crate) fn reach_quickly(&mut self, position: u64, sequence: Sequence) -> bool {
@@ -192,6 +200,7 @@ impl ViewCore {
 
     /// Applies everything that the order threads have read.
     pub fn catch_up(&mut self) -> Result<(), EventLogError> {
+        self.was_read = true;
         let end = self.queue.readable();
         while self.position < end.min(self.queue.readable()) {
             self.pump()?;
