@@ -2,13 +2,13 @@
 //! around a fixed mid price, cancels the oldest of those far from it, and trades against those near it, so
 //! that a cancel finds its order still open. It uses no sockets or clocks.
 
-use std::collections::{HashMap, VecDeque};
-use std::io::Write;
+use std::collections::VecDeque;
 
 use fix::{Fields, tag};
 use protocol::{Price, Quantity, Side, TimeInForce};
 
 use protocol::random::Random;
+use rustc_hash::FxHashMap;
 use sbe::frame::HEADER_BYTES;
 use sbe::template::fix::NEW_ORDER_SINGLE;
 use sdk::symbol_json;
@@ -123,7 +123,7 @@ struct AccountFlow {
     /// The ids of orders that were seen filled, each at the index of its hash.
     closed: Vec<u64>,
     /// The symbol of each open order near the mid price.
-    near: HashMap<u64, usize>,
+    near: FxHashMap<u64, usize>,
     /// Trading orders so far: their sides alternate.
     trades: u64,
 }
@@ -153,7 +153,7 @@ impl Flow {
         let account = || AccountFlow {
             open: symbols.iter().map(|_| OpenOrders::default()).collect(),
             closed: vec![u64::MAX; CLOSED_IDS],
-            near: HashMap::new(),
+            near: FxHashMap::default(),
             trades: 0,
         };
         Flow {
@@ -222,8 +222,10 @@ impl Flow {
         if let Some(prefix) = &self.names
             && (written.kind != Kind::Cancel || self.window_ms.is_some())
         {
-            // Writing to a Vec does not fail.
-            let _ = write!(out, ",\"newClientOrderId\":\"{prefix}{number}\"");
+            out.extend_from_slice(b",\"newClientOrderId\":\"");
+            out.extend_from_slice(prefix.as_bytes());
+            push_number(out, number);
+            out.push(b'"');
         }
         out.extend_from_slice(b"}}");
         written
@@ -444,18 +446,8 @@ fn place(symbol: &LoadSymbol, side: Side, time_in_force: TimeInForce, price: Pri
 }
 
 #[inline]
-pub(super) fn push_number(out: &mut Vec<u8>, mut number: u64) {
-    let mut digits = [0; 20];
-    let mut start = digits.len();
-    loop {
-        start -= 1;
-        digits[start] = b'0' + (number % 10) as u8;
-        number /= 10;
-        if number == 0 {
-            break;
-        }
-    }
-    out.extend_from_slice(&digits[start..]);
+pub(super) fn push_number(out: &mut Vec<u8>, number: u64) {
+    out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
 }
 
 #[cfg(test)]
