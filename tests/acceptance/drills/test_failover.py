@@ -21,7 +21,7 @@ def can_join_multicast():
 
 
 def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp_path):
-    faults = [f"--fault={name}" for name in [*LEADER_FAULTS, "encryption"]]
+    faults = [f"--fault={name}" for name in [*LEADER_FAULTS, "rolling-restart", "encryption"]]
     drill = [binary, "drill", "failover", f"--runs={RUNS}", "--load=500", "--report=report.json", *faults]
     assert "\npassed: " in run(*drill, cwd=tmp_path, env=client_environment() | {"TMPDIR": str(tmp_path)})
     assert [file.name for file in tmp_path.iterdir()] == ["report.json"]
@@ -31,6 +31,8 @@ def test_no_fault_loses_an_order_and_the_drill_leaves_nothing_behind(binary, tmp
     # At this load the drill waits for 200 orders before each fault.
     assert report["orders"] > 200 * len(faults)
     assert len(report["faults"]) == len(faults)
+    assert sum(fault["orders"] for fault in report["faults"]) == report["orders"]
+    assert report["faults"][0]["longestReadyUs"] > 0
     for fault in report["faults"]:
         assert fault["runs"] == RUNS
         assert fault["orders"] > 0
