@@ -199,6 +199,10 @@ impl Server {
             .unwrap_or(0);
         let interval = start.config.local.snapshot_interval;
         let mut snapshots = SnapshotSchedule::new(interval, newest, Instant::now());
+        if !start.is_single_node() {
+            let applied = self.running.cursors().load(CursorKind::Applied).sequence;
+            snapshots.assume_peak(applied, Instant::now());
+        }
         let mut checked_at = Instant::now();
         loop {
             if checked_at.elapsed() >= FOLDER_CHECK_INTERVAL {

@@ -13,6 +13,8 @@ const PAUSE: Duration = Duration::from_secs(30);
 /// peak, but no longer than `PEAK_WAIT_MAX`.
 const PEAK_RATE: u64 = 20_000;
 const PEAK_WAIT_MAX: Duration = Duration::from_secs(60);
+/// With more commands a returning node does not wait, so that repeated crashes cannot make its replay ever longer.
+const COMMANDS_AT_RETURN_MAX: u64 = 10 * COMMANDS_MAX;
 
 /// Decides when a snapshot is due.
 pub(super) struct SnapshotSchedule {
@@ -38,6 +40,14 @@ impl SnapshotSchedule {
             sequence,
             measured: (now, sequence),
             peak_since: None,
+        }
+    }
+
+    /// A node of a cluster may return into a peak, so it assumes one until it has measured the rate from this command on.
+    pub(super) fn assume_peak(&mut self, sequence: u64, now: Instant) {
+        if sequence.saturating_sub(self.sequence) < COMMANDS_AT_RETURN_MAX {
+            self.measured = (now, sequence);
+            self.peak_since = Some(now);
         }
     }
 
@@ -96,6 +106,23 @@ mod tests {
             snapshots.is_due(100_000 * it.min(&100), start + Duration::from_secs(*it))
         });
         assert_eq!(Vec::from_iter(due), [61, 101]);
+    }
+
+    #[test]
+    fn a_node_that_returns_into_a_peak_waits_too_unless_its_replay_was_very_long() {
+        let start = Instant::now();
+        for (replayed, rate, expected) in [
+            (COMMANDS_MAX, 100, 1),
+            (COMMANDS_MAX, 43_000, 60),
+            (COMMANDS_AT_RETURN_MAX, 43_000, 0),
+        ] {
+            let mut snapshots = SnapshotSchedule::new(Duration::from_secs(300), 0, start);
+            snapshots.assume_peak(replayed, start);
+            let due = (0..100).find(|second| {
+                snapshots.is_due(replayed + rate * second, start + Duration::from_secs(*second))
+            });
+            assert_eq!(due, Some(expected));
+        }
     }
 
     #[test]
