@@ -86,13 +86,11 @@ impl JoinedGateway {
         let mut shared = shared.map_err(|it| anyhow!(it))?;
         shared.history =
             Some(history_pool::link(start.data(), &start.config.local.report, &node, &readers)?);
-        // A recorded market must send the same messages in every run, and a `lag` fault rule copies the books.
-        let may_drop_books =
-            shared.options.time == Time::Machine && !start.config.local.injects_faults;
         let mut core = ViewCore::new(Arc::new(shared), views, Box::new(EventLog(reader)), position);
         core.feed_link = Some(Box::new(FeedLog(FeedReader::new(start.data()))));
-        core.order_book_source =
-            may_drop_books.then(|| order_book_source(start.data().to_owned(), readers));
+        core.order_book_source = start
+            .may_drop_order_books()
+            .then(|| order_book_source(start.data().to_owned(), readers));
         Apis::register(Arc::new(Gateway::new(core, links, stopping)), fix_sessions)
             .map_err(|it| anyhow!(it))
     }

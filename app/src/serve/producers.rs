@@ -6,20 +6,18 @@ use anyhow::Result;
 use bus::{EventReader, Slot, Waker};
 use cli_support::Signals;
 use config::START_SLOT;
-use history_files::HistoryWriter;
 use node::Node;
 use node::venue::{self, VenueState};
 use node_link::NodeLink;
 use protocol::Command;
 
 use super::cluster::ViewLoader;
-use super::early::EarlyViews;
+use super::early::{EarlyViews, empty_models};
 use super::gateway_thread::{JoinedGateway, gateway_options};
 use super::mirroring::{JoinedMirrors, MirrorSlot};
 use super::pending_changes::PendingChanges;
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
-use super::read_models::ReadModels;
 use super::sources::Sources;
 use super::standby::{self, UNJOINED_SLOT};
 use super::start::Startup;
@@ -132,11 +130,11 @@ impl GatewaySlot {
         let GatewaySlot { mut slot, early_views } = self;
         let Pipeline { running, readers, host, sealer, .. } = pipeline;
         let mut pause = || pipeline.pause(signals);
-        let mut models = ReadModels::new(&gateway_options(start), Arc::clone(host));
-        models.store_history_with(start.data(), HistoryWriter::new);
+        let mut models = empty_models(start, Arc::clone(host));
         let mut state = VenueState::default();
         slot.set_waker(running.waker());
-        let early = early_views.map(|it| it.finish(readers, &mut models, &mut state, pause));
+        let early = early_views
+            .map(|early| early.finish(&running.handle(), readers, &mut models, &mut state, pause));
         let reader = match early.transpose()?.flatten() {
             Some(reader) => reader,
             None => start.rebuild(readers).begin(&mut models, &mut state)?,
@@ -159,6 +157,8 @@ impl GatewaySlot {
             }
         }
         if !start.is_standby {
+            // The response comes after the events that the views have, which may be millions.
+            slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
             slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;
         }
         loader.catch_up()?;

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, Result, ensure};
 use bus::{DataDir, EventReader};
 use engine::Engine;
+use gateway_core::state::ORDER_BOOKS_UNUSED_MAX;
 use gateway_core::state::history_storage::HistoryStorage;
 use gateway_core::state::link::with_commands;
 use gateway_core::{Host, Options, Views};
@@ -32,6 +33,9 @@ pub(super) struct ReadModels {
     pub(super) fix_sessions: SessionStore,
     /// The FIX sessions were loaded from a file that includes the commands up to this one.
     pub(super) fix_sessions_loaded_to: Sequence,
+    /// The order-by-order books are dropped after this command, as a gateway without their clients would do.
+    order_books_kept_to: Option<Sequence>,
+    pub(super) may_drop_order_books: bool,
     options: Options,
 }
 
@@ -42,6 +46,8 @@ impl ReadModels {
             options: options.clone(),
             fix_sessions: SessionStore::new(options.fix.resend_messages),
             fix_sessions_loaded_to: Sequence(0),
+            order_books_kept_to: None,
+            may_drop_order_books: false,
         }
     }
 
@@ -59,6 +65,12 @@ impl ReadModels {
         self.views.accounts.look_ahead(events);
         with_commands(events, first).for_each(|(event, command)| self.apply(event, command));
         self.views.store_history(events.len());
+        let kept_to = Sequence(first.sequence.0 + ORDER_BOOKS_UNUSED_MAX);
+        if self.may_drop_order_books
+            && first.sequence > *self.order_books_kept_to.get_or_insert(kept_to)
+        {
+            self.views.order_books = None;
+        }
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan) {
@@ -145,16 +157,29 @@ pub(super) fn catch_up(
     state: &mut VenueState,
     stop: &AtomicBool,
 ) -> Result<()> {
+    ensure!(read_until(reader, models, state, stop)?, "stopped while it was starting");
+    Ok(())
+}
+
+/// Like [`catch_up`], but returns false when `stop` is set. The views then end with a whole command, and can be continued.
+pub(super) fn read_until(
+    reader: &mut EventReader,
+    models: &mut ReadModels,
+    state: &mut VenueState,
+    stop: &AtomicBool,
+) -> Result<bool> {
     let mut on_batch = |events: &[Event], first: &CommandBegan| {
         models.apply_all(events, first);
         events.iter().for_each(|event| state.apply(event));
     };
-    while reader
-        .poll_batches(reader.published(), EVENTS_PER_POLL, &mut on_batch)
-        .context("rebuilding the views")?
+    let mut is_stopped = false;
+    while !is_stopped
+        && reader
+            .poll_batches(reader.published(), EVENTS_PER_POLL, &mut on_batch)
+            .context("rebuilding the views")?
     {
-        ensure!(!stop.load(Ordering::Relaxed), "stopped while it was starting");
+        is_stopped = stop.load(Ordering::Relaxed) && reader.cursor().is_some();
     }
     models.views.settle();
-    Ok(())
+    Ok(!is_stopped)
 }

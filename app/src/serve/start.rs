@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use anyhow::{Context, Result, ensure};
 use bus::Readers;
 use config::{Config, Names};
+use gateway_core::options::Time;
 use node::LogGap;
 use replication::{Clock, RecordedClock, SystemClock};
 use rustix::fs::Access;
@@ -194,6 +195,11 @@ impl<'a> Startup<'a> {
 
     pub(super) fn is_single_node(&self) -> bool {
         self.config.local.cluster.node == 0
+    }
+
+    /// A recorded market must send the same messages in every run, and a `lag` fault rule copies the books.
+    pub(super) fn may_drop_order_books(&self) -> bool {
+        self.config.local.gateway.time == Time::Machine && !self.config.local.injects_faults
     }
 
     pub(super) fn is_lockstep(&self) -> bool {

@@ -224,12 +224,7 @@ fn all_nodes_send_the_same_messages_across_a_change_of_leader() {
     assert_eq!(book.rows(Side::Buy).len(), 4);
 }
 
-#[test]
-fn books_that_were_dropped_come_back_with_the_same_ids() {
-    let folder = tempfile::tempdir().unwrap();
-    let server = Setting::quiet(folder.path(), "").set("server.rate_limits", "false").start();
-    trade(&server, "90");
-    let before = snapshot(&server);
+fn send_commands_that_change_no_book(server: &Server) {
     let mut socket =
         sdk::Socket::open(&server.ws, "/ws-api/v3?returnRateLimits=false", Duration::from_secs(60))
             .unwrap();
@@ -240,6 +235,15 @@ fn books_that_were_dropped_come_back_with_the_same_ids() {
         ids.into_iter()
             .for_each(|id| assert_eq!(socket.response(id).unwrap()["error"]["code"], -2011));
     }
+}
+
+#[test]
+fn books_that_were_dropped_come_back_with_the_same_ids() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").set("server.rate_limits", "false").start();
+    trade(&server, "90");
+    let before = snapshot(&server);
+    send_commands_that_change_no_book(&server);
     until("the books are dropped", || {
         server.process.output().contains("order-by-order books are unused")
     });
@@ -247,4 +251,18 @@ fn books_that_were_dropped_come_back_with_the_same_ids() {
     assert_eq!(snapshot(&server), before);
     trade(&server, "91");
     catch_up(&mut LocalBook::of(&before), &server, || subscribed.next());
+}
+
+#[test]
+fn a_node_that_returns_after_many_commands_has_the_books_of_the_others() {
+    let folder = tempfile::tempdir().unwrap();
+    let (settings, mut servers) =
+        cluster::three(folder.path(), |setting| setting.set("server.rate_limits", "false"));
+    trade(&servers[2], "90");
+    send_commands_that_change_no_book(&servers[2]);
+    servers[2].process.kill();
+    trade(&servers[0], "91");
+    servers[2] = settings[2].start();
+    assert_eq!(snapshot(&servers[2]), snapshot(&servers[0]));
+    assert!(servers[2].process.output().contains("order-by-order books are in use again"));
 }
