@@ -14,6 +14,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout of a status request. A paused node never responds.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
+/// The same for a node that should be up, but may be overloaded.
+const BUSY_STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The timeout of other requests, which go to nodes that are up. A leader transfer may take seconds.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
@@ -94,7 +96,11 @@ impl ClusterClient {
 
     /// The status of the node with this number, or `None` if it does not respond.
     pub fn status(&self, number: usize) -> Option<NodeStatus> {
-        let node = self.node(number).ok()?.with_timeout(STATUS_TIMEOUT);
+        self.status_within(number, STATUS_TIMEOUT)
+    }
+
+    fn status_within(&self, number: usize, timeout: Duration) -> Option<NodeStatus> {
+        let node = self.node(number).ok()?.with_timeout(timeout);
         let get = |path| node.admin("GET", path, &Value::Null).ok()?.success().ok();
         match self.count() {
             1 => NodeStatus::of_single_node(&get("state")?),
@@ -149,7 +155,7 @@ impl ClusterClient {
     /// The leader and the status of each node, if all nodes are up and agree on the leader.
     fn complete_cluster(&self) -> Option<(usize, Vec<NodeStatus>)> {
         let count = self.count();
-        let statuses = (1..=count).map(|number| self.status(number));
+        let statuses = (1..=count).map(|number| self.status_within(number, BUSY_STATUS_TIMEOUT));
         let statuses: Vec<NodeStatus> = statuses.collect::<Option<_>>()?;
         let leader = statuses.first()?.leader?;
         let is_complete = |it: &NodeStatus| {

@@ -44,6 +44,8 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The time that the traders get after that to catch up with their schedule.
 const BACKLOG_TIMEOUT: Duration = Duration::from_secs(5);
+/// The ITCH feeds of the drill's own nodes take a fifth of the CPU, which a higher load needs.
+const FEED_RATE_PER_CORE_MAX: usize = 10_000;
 
 /// One fault, from its start until full recovery. Times are microseconds since the start of the drill.
 #[derive(Debug, Clone)]
@@ -112,6 +114,9 @@ impl<'a> FailoverDrill<'a> {
         let scratch = Scratch::new()?;
         let check = &mut interrupt_check(signals);
         let mut mirror = MirrorCheck::start(if args.cluster.is_some() { 0 } else { args.nodes })?;
+        let cores = thread::available_parallelism().map_or(1, usize::from);
+        let has_feed =
+            args.cluster.is_some() || args.load as usize <= cores * FEED_RATE_PER_CORE_MAX;
         let mut cluster: Box<dyn DrillCluster> = match &args.cluster {
             Some(file) => {
                 let given = ExternalCluster::read(file, &scratch.path)?;
@@ -124,14 +129,7 @@ impl<'a> FailoverDrill<'a> {
                 let mirrors = &mirror.flags();
                 let symbols = traders::symbols_for(args.load);
                 start(
-                    Layout {
-                        symbols,
-                        encryption,
-                        has_feed: true,
-                        has_fix: true,
-                        mirrors,
-                        ..layout
-                    },
+                    Layout { symbols, encryption, has_feed, has_fix: true, mirrors, ..layout },
                     check,
                 )?
             }
@@ -139,7 +137,11 @@ impl<'a> FailoverDrill<'a> {
         let client = cluster.client().clone();
         client.wait_for_all(&mut *check)?;
         mirror.wait_until_following(&client, check)?;
-        let feed = cluster.feed();
+        let feed = if has_feed {
+            cluster.feed()
+        } else {
+            Err(format!("it needs too much CPU above --load {}", cores * FEED_RATE_PER_CORE_MAX))
+        };
         let symbols = cluster.symbols()?;
         let symbol = symbols.first().context("no symbol")?;
         let drill = format!("drill{:x}", UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
@@ -169,6 +171,7 @@ impl<'a> FailoverDrill<'a> {
             rate: args.load.into(),
             name: drill.clone(),
         })?;
+        traders.allow_pause(true);
         let role_poller = RolePoller::start(&client, traders.epoch);
         let calm_orders = ((CALM * args.load).as_secs() as usize).min(CALM_ORDERS_MAX);
         let mut stage = FailoverDrill {
@@ -201,7 +204,6 @@ impl<'a> FailoverDrill<'a> {
 
     /// Injects a fault, heals it, and waits for full recovery.
     pub(super) fn run(&mut self, fault: Fault) -> Result<&Run> {
-        self.trade_undisturbed()?;
         let leader = self.client.wait_for_all(interrupt_check(self.signals))?;
         let term = self.client.term(leader)?;
         let next = leader % self.count() + 1;
@@ -209,12 +211,16 @@ impl<'a> FailoverDrill<'a> {
         // In two runs of three, the FIX session is on the node that fails.
         let fix_node = if self.runs.len() % 3 == 2 { victim % self.count() + 1 } else { victim };
         self.fix.trade_on(fix_node, &mut interrupt_check(self.signals))?;
+        // The fault must meet the load, also on an overloaded machine.
+        self.traders.allow_pause(false);
+        self.trade_undisturbed()?;
         let hurried_us =
             if self.cluster.acts_immediately() { HURRY_US } else { UNTIL_IT_IS_OVER_US };
         self.traders.probe_until(self.now_us() + hurried_us);
         thread::sleep(HURRY_BEFORE);
         self.traders.send_burst(victim);
         let signal_us = self.now_us();
+        self.traders.allow_pause(true);
         match fault {
             Fault::Encryption => self.switch_encryption_on()?,
             _ => self.injector().inject(fault, leader, next)?,
@@ -228,7 +234,8 @@ impl<'a> FailoverDrill<'a> {
         let leader = self.client.wait_for_all(interrupt_check(self.signals))?;
         self.wait_for_responses(healed_us)?;
         self.traders.probe_until(0);
-        let has_caught_up = self.wait_for_backlog()?;
+        let has_caught_up =
+            self.wait_for_backlog()? && !self.traders.has_skipped_orders_after(signal_us);
         let ahead_ms = if fault == Fault::Clock { self.log_time_ahead_ms(next)? } else { 0 };
         let elections = self.client.term(leader)?.saturating_sub(term);
         let ended_us = self.now_us();
@@ -385,6 +392,8 @@ impl<'a> FailoverDrill<'a> {
         // The last run's timeline would otherwise end in what looks like an outage.
         thread::sleep(CALM);
         let (requests, load) = traders.finish()?;
+        // After an interruption a node may still be starting.
+        client.wait_for_all(|| Ok(()))?;
         let fix = fix.finish()?;
         let futures = futures.finish()?;
         let roles = role_poller.stop();

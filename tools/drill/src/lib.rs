@@ -30,6 +30,7 @@ mod links;
 mod load_balancer;
 mod mirror_check;
 mod options;
+mod overload;
 mod report;
 mod requests;
 mod roles;

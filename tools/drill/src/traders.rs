@@ -9,6 +9,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use load::LoadError;
 use load::failover::{FailoverLoad, FailoverOptions, OrderEvent, OrderResult};
 
+use crate::overload::Overload;
 use crate::requests::Requests;
 use crate::unknown_orders::UnknownOrders;
 
@@ -23,6 +24,8 @@ const IDLE_INTERVAL: Duration = Duration::from_millis(1);
 /// Around a fault each node gets an extra order this often, unless it has more than so many in flight.
 const PROBE_INTERVAL_US: u64 = 1_000;
 const PROBES_IN_FLIGHT_MAX: u64 = 3;
+/// While the load pauses, such orders show which nodes trade.
+const PAUSED_PROBE_INTERVAL_US: u64 = 20_000;
 /// The extra orders that a node gets just before a fault.
 const BURST_ORDERS: u64 = 16;
 /// An order is late if its response comes this long after its time in the schedule.
@@ -43,7 +46,8 @@ pub(super) const fn symbols_for(rate: u32) -> usize {
 pub(crate) struct Load {
     pub(crate) requested: u64,
     pub(crate) reached: u64,
-    pub(crate) is_reached: bool,
+    pub(crate) is_on_schedule: bool,
+    pub(crate) paused_seconds: u64,
     pub(crate) symbols: usize,
 }
 
@@ -53,16 +57,23 @@ impl Load {
         Load {
             requested: options.rate,
             reached: completed * 1_000_000 / elapsed_us.max(1),
-            is_reached: behind_us <= BEHIND_MAX_US.max(elapsed_us / 100),
+            paused_seconds: 0,
+            is_on_schedule: behind_us <= BEHIND_MAX_US.max(elapsed_us / 100),
             symbols: options.symbols.len(),
         }
     }
 
     /// A phrase for the verdict, if the rate was not reached.
     pub(crate) fn shortfall(&self) -> Option<String> {
-        let Load { requested, reached, is_reached, .. } = self;
-        (!is_reached)
-            .then(|| format!("the load was only {reached} orders a second, not {requested}"))
+        let Load { requested, reached, is_on_schedule, paused_seconds, .. } = self;
+        let rate = format!("the load was only {reached} orders a second, not {requested}");
+        let pause = format!("paused for {paused_seconds} s because of overload");
+        match (is_on_schedule, paused_seconds) {
+            (true, 0) => None,
+            (true, _) => Some(format!("the load of {requested} orders a second {pause}")),
+            (false, 0) => Some(rate),
+            (false, _) => Some(format!("{rate}, and {pause}")),
+        }
     }
 }
 
@@ -70,6 +81,8 @@ impl Load {
 struct Shared {
     requests: Mutex<Requests>,
     stop: AtomicBool,
+    may_pause: AtomicBool,
+    skipped_at_us: AtomicU64,
     probe_until_us: AtomicU64,
     /// The node that is to get a burst, from 1. It is 0 again when that is sent.
     burst_node: AtomicUsize,
@@ -114,6 +127,15 @@ impl Traders {
         while self.shared.burst_node.load(Ordering::Acquire) != 0 && self.is_running() {
             thread::sleep(Duration::from_micros(20));
         }
+    }
+
+    /// Lets the load [pause](Overload) if the machine is overloaded.
+    pub(super) fn allow_pause(&self, is_allowed: bool) {
+        self.shared.may_pause.store(is_allowed, Ordering::Release);
+    }
+
+    pub(super) fn has_skipped_orders_after(&self, time_us: u64) -> bool {
+        self.shared.skipped_at_us.load(Ordering::Acquire) > time_us
     }
 
     fn is_running(&self) -> bool {
@@ -176,10 +198,21 @@ fn trade(
         }
     };
     let mut probe_at_us = 0;
+    let mut overload = Overload::default();
     while !shared.stop.load(Ordering::Acquire) {
-        load.send_due();
-        if (probe_at_us..shared.probe_until_us.load(Ordering::Acquire)).contains(&now_us()) {
-            probe_at_us = now_us() + PROBE_INTERVAL_US;
+        // Without orders in flight, a lag comes from an outage.
+        let lag = if load.in_flight() > 0 { load.lag() } else { Duration::ZERO };
+        let is_paused = overload.update(now_us(), lag, shared.may_pause.load(Ordering::Acquire));
+        if is_paused {
+            load.skip_due();
+            shared.skipped_at_us.store(now_us(), Ordering::Release);
+        } else {
+            load.send_due();
+        }
+        let is_probing = is_paused || now_us() < shared.probe_until_us.load(Ordering::Acquire);
+        if is_probing && now_us() >= probe_at_us {
+            probe_at_us =
+                now_us() + if is_paused { PAUSED_PROBE_INTERVAL_US } else { PROBE_INTERVAL_US };
             (0..options.nodes.len())
                 .for_each(|node| load.send_extra(node, 1, PROBES_IN_FLIGHT_MAX));
         }
@@ -204,7 +237,7 @@ fn trade(
     for (number, outcome) in queries.join().expect("the queries do not panic") {
         shared.requests().get_mut(number).outcome = outcome;
     }
-    Ok(reached)
+    Ok(Load { paused_seconds: overload.paused_us.div_ceil(1_000_000), ..reached })
 }
 
 #[cfg(test)]
@@ -259,7 +292,7 @@ mod tests {
             [(1_800, 2, true), (1_700, 2, false), (99_100, 100, true), (98_900, 100, false)]
         {
             let load = Load::of(&options(&[]), completed, seconds * 1_000_000);
-            assert_eq!((load.reached, load.is_reached), (completed / seconds, is_reached));
+            assert_eq!((load.reached, load.is_on_schedule), (completed / seconds, is_reached));
         }
     }
 }

@@ -34,7 +34,8 @@ pub(crate) fn load(load: &Load) -> Value {
     json!({
         "requested": load.requested,
         "reached": load.reached,
-        "isReached": load.is_reached,
+        "isReached": load.shortfall().is_none(),
+        "pausedSeconds": load.paused_seconds,
         "symbols": load.symbols,
     })
 }

@@ -43,7 +43,13 @@ fn outcome() -> Outcome {
         runs: vec![run(1, 4_123), run(2, 70_000)],
         requests,
         roles: vec![vec![(0, Role::Leader), (20_050_000, Role::Unreachable)], vec![], vec![]],
-        load: Load { requested: 9, reached: 9, is_reached: true, symbols: 1 },
+        load: Load {
+            requested: 9,
+            reached: 9,
+            is_on_schedule: true,
+            paused_seconds: 0,
+            symbols: 1,
+        },
         findings: vec![Finding { what: Difference::Unanswered, number: 2, node: 1 }],
         damages: Vec::new(),
         commands: 99,
@@ -201,10 +207,18 @@ fn an_executed_order_without_a_response_fails_only_a_planned_stop() {
 
 #[test]
 fn a_load_that_was_not_reached_is_in_every_verdict_and_is_a_missed_target() {
-    let load = Load { requested: 43_000, reached: 2_000, is_reached: false, symbols: 100 };
+    let load = Load {
+        requested: 43_000,
+        reached: 2_000,
+        is_on_schedule: false,
+        paused_seconds: 0,
+        symbols: 100,
+    };
     let report = Report::of(&Outcome { load, runs: vec![run(1, 4_000)], ..outcome() }, false);
     let shortfall = "the load was only 2000 orders a second, not 43000";
     assert_eq!(report.missed(), [shortfall]);
+    let paused = Load { is_on_schedule: true, paused_seconds: 7, ..load };
+    assert!(paused.shortfall().unwrap().contains("paused for 7 s"));
     assert!(table(&report, false).lines().last().unwrap().contains(shortfall));
     assert!(html::page(&report, false).contains(&format!("{shortfall}.</h1>")));
     assert!(html::page(&report, true).contains(">Failed<"));

@@ -105,8 +105,9 @@ pub struct FailoverLoad {
     accounts: Vec<Account>,
     nodes: usize,
     in_flight_max: u64,
-    /// The number of sent orders, without the extra ones.
+    /// The orders of the schedule that were sent or skipped.
     scheduled: u64,
+    skipped: u64,
     /// The caller takes these.
     pub events: Vec<OrderEvent>,
 }
@@ -143,6 +144,7 @@ impl FailoverLoad {
             in_flight_max: (rate / 2 / credentials.len() as u64)
                 .clamp(IN_FLIGHT_MIN, IN_FLIGHT_MAX),
             scheduled: 0,
+            skipped: 0,
             events: Vec::new(),
         })
     }
@@ -156,15 +158,28 @@ impl FailoverLoad {
         self.driver.receiver.in_flight
     }
 
-    /// The number of scheduled orders that are no longer in flight.
+    /// The number of scheduled orders that were sent, and are no longer in flight.
     pub fn completed(&self) -> u64 {
-        self.scheduled.saturating_sub(self.in_flight())
+        self.scheduled.saturating_sub(self.in_flight() + self.skipped)
+    }
+
+    /// How long ago the next order was due.
+    pub fn lag(&self) -> Duration {
+        let due_ns = self.driver.schedule.intended_ns(self.scheduled);
+        Duration::from_nanos(self.driver.elapsed_ns().saturating_sub(due_ns))
     }
 
     /// The time until the next order is due.
     pub fn idle_time(&self) -> Duration {
         let due_ns = self.driver.schedule.intended_ns(self.scheduled);
         Duration::from_nanos(due_ns.saturating_sub(self.driver.elapsed_ns()))
+    }
+
+    /// Leaves out the orders that are due.
+    pub fn skip_due(&mut self) {
+        let due = self.driver.schedule.due(self.driver.elapsed_ns());
+        self.skipped += due - self.scheduled;
+        self.scheduled = due;
     }
 
     /// Sends the orders that are due, on the next connections that have room.
