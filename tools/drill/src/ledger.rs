@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::thread;
 
 use anyhow::{Context, Result};
-use inspect::replay::replay;
 use inspect::verify::verify;
 use node::offline::Folder;
-use protocol::{Event, InstrumentId, Records};
+use protocol::{Event, InstrumentId, Records, RollingHash};
+use store::ReadFrom;
 use store::segment::LogKind;
 
 use crate::fix_check::LoggedReports;
@@ -53,8 +53,9 @@ pub(super) struct Ledger {
     pub(super) instruments: BTreeMap<String, InstrumentId>,
     /// The ids of each instrument's trades.
     pub(super) trades: BTreeMap<InstrumentId, Vec<u64>>,
-    /// The last command that has events.
+    /// The last command that has events, and the position at which they end.
     last_command: u64,
+    events_end: u64,
     pub(super) fix_reports: LoggedReports,
     pub(super) futures: FuturesLog,
     pub(super) mirror: MirrorLog,
@@ -73,7 +74,7 @@ impl Ledger {
             ledger.damage = String::from_utf8_lossy(&report).into_owned();
         }
         let mut failed = None;
-        Folder::open(data)?.scan(LogKind::Events, &mut |frame| {
+        ledger.events_end = Folder::open(data)?.scan(LogKind::Events, &mut |frame| {
             ledger.last_command = frame.header.last_sequence;
             if let Err(error) = ledger.take(frame.payload, drill) {
                 failed.get_or_insert(error);
@@ -83,6 +84,24 @@ impl Ledger {
             Some(error) => Err(error),
             None => Ok(ledger),
         }
+    }
+
+    /// The hash over all events up to the end of this command.
+    fn events_hash(&self, data: &Path, command: u64) -> Result<u64> {
+        let from = ReadFrom::Sequence(command);
+        let mut reader = Folder::open(data)?.reader(LogKind::Events, from, self.events_end)?;
+        let mut hash = RollingHash(reader.tail().hash);
+        while let Some(frame) = reader.next(self.events_end)? {
+            for view in Records::new(frame.payload) {
+                let view = view?;
+                match Event::decode(&view)? {
+                    Event::CommandBegan(began) if began.sequence.0 > command => return Ok(hash.0),
+                    _ => hash.add(view.bytes),
+                }
+            }
+            assert_eq!(hash.0, frame.header.hash, "the folder was verified");
+        }
+        Ok(hash.0)
     }
 
     fn take(&mut self, payload: &[u8], drill: &str) -> Result<()> {
@@ -116,11 +135,10 @@ impl Ledger {
 }
 
 /// Reads all folders side by side.
-fn read_each<T: Send>(
-    folders: &[PathBuf],
-    read: impl Fn(&Path) -> Result<T> + Sync,
-) -> Result<Vec<T>> {
-    let read = |folder: &PathBuf| read(folder).with_context(|| folder.display().to_string());
+fn read_each(folders: &[PathBuf], drill: &str) -> Result<Vec<Ledger>> {
+    let read = |folder: &PathBuf| {
+        Ledger::read(folder, drill).with_context(|| folder.display().to_string())
+    };
     thread::scope(|scope| {
         let threads =
             Vec::from_iter(folders.iter().map(|folder| scope.spawn(move || read(folder))));
@@ -140,7 +158,7 @@ pub(super) struct Evidence {
 impl Evidence {
     /// Reads the data folder of each node.
     pub(super) fn read(folders: &[PathBuf], drill: &str) -> Result<Evidence> {
-        let ledgers = read_each(folders, |folder| Ledger::read(folder, drill))?;
+        let ledgers = read_each(folders, drill)?;
         let mut damages = Vec::new();
         for (ledger, number) in ledgers.iter().zip(1..).filter(|(it, _)| !it.damage.is_empty()) {
             damages.push(format!("the logs of node {number} are damaged: {}", ledger.damage));
@@ -150,9 +168,11 @@ impl Evidence {
         }
         // The nodes may have stopped at different commands, so they are compared at the last one that all have.
         let commands = ledgers.iter().map(|ledger| ledger.last_command).min().unwrap_or(0);
-        let hashes = read_each(folders, |folder| {
-            Ok(replay(folder, commands, true, &mut Vec::new())?.events_hash)
-        })?;
+        let mut hashes = Vec::new();
+        for (folder, ledger) in folders.iter().zip(&ledgers) {
+            let hash = ledger.events_hash(folder, commands);
+            hashes.push(hash.with_context(|| folder.display().to_string())?);
+        }
         for node in outliers(&hashes) {
             damages.push(format!("the events of node {node} differ from those of the others"));
         }
