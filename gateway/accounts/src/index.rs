@@ -1,13 +1,12 @@
 //! The table of orders by id. More orders are open than fit in a CPU cache, so it touches little memory.
 
 use std::hint::black_box;
+use std::sync::Arc;
 
 use protocol::OrderId;
 use rustc_hash::FxHashMap;
-use triomphe::Arc;
 
 use crate::order::Order;
-use crate::prefetch::prefetch;
 
 /// Consecutive ids share a page, so a new order's entry is in the cache. An order that outlives its neighbours keeps
 /// its page, which costs about as much as the order itself.
@@ -57,18 +56,14 @@ const fn place(id: OrderId) -> (usize, u64, usize) {
 impl Orders {
     #[inline]
     pub(crate) fn get(&self, id: OrderId) -> Option<&Order> {
-        let (shard, page, entry) = place(id);
-        self.shards[shard].get(&page)?.orders[entry].as_deref()
+        self.entry(id)?.as_deref()
     }
 
-    /// Loads the entry that points to an order, and the reference count that a change reads. Returns the entry unread.
+    /// The entry that points to an order, without reading it.
     #[inline]
-    pub(crate) fn prefetch_entry(&self, id: OrderId) -> Option<&Option<Box<Order>>> {
+    pub(crate) fn entry(&self, id: OrderId) -> Option<&Option<Box<Order>>> {
         let (shard, page, entry) = place(id);
-        let orders = &self.shards[shard].get(&page)?.orders;
-        prefetch(orders.heap_ptr().cast::<usize>());
-        prefetch(&raw const orders[entry]);
-        Some(&orders[entry])
+        Some(&self.shards[shard].get(&page)?.orders[entry])
     }
 
     #[inline]

@@ -22,7 +22,7 @@ mod lookahead;
 mod order;
 mod order_rows;
 mod page;
-pub mod prefetch;
+mod prefetch;
 mod retention;
 mod set_back;
 mod snapshot;

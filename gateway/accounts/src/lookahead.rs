@@ -54,7 +54,7 @@ impl Accounts {
         changes.extend(events.iter().filter_map(Change::of));
         let mut entries = Vec::with_capacity(changes.len());
         for change in changes.iter().filter(|change| !change.is_new) {
-            entries.extend(self.orders.prefetch_entry(change.order));
+            entries.extend(self.orders.entry(change.order).inspect(|entry| prefetch(*entry)));
         }
         let mut activities = Vec::new();
         if self.history != History::None {

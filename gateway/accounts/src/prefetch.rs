@@ -5,7 +5,7 @@ const LINE_BYTES: usize = 64;
 
 /// Loads all cache lines of an item. The pointer need not be valid.
 #[inline(always)]
-pub fn prefetch<T>(item: *const T) {
+pub(crate) fn prefetch<T>(item: *const T) {
     // An aligned word lies in one line. Anything else may reach into one more.
     let more = usize::from(size_of::<T>() > align_of::<T>());
     for line in 0..size_of::<T>().div_ceil(LINE_BYTES) + more {

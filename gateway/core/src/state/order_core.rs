@@ -356,7 +356,6 @@ struct EventPass<'a> {
 impl EventPass<'_> {
     fn apply_all(&mut self, events: &[Event], first: &CommandBegan) {
         self.state.accounts.look_ahead(events);
-        self.pending.look_ahead(events);
         with_commands(events, first).for_each(|(event, command)| self.apply(event, command));
     }
 

@@ -4,7 +4,6 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use accounts::prefetch::prefetch;
 use protocol::event::CommandBegan;
 use protocol::fix_session::is_fix_connection;
 use protocol::{AccountId, Envelope, Event};
@@ -18,10 +17,6 @@ use crate::latency::{RequestTiming, TraceStart};
 /// The envelope of a command that no request waits for.
 pub(super) const NO_REQUEST: Envelope =
     Envelope { session: u32::MAX, request: u32::MAX, ..Envelope::INTERNAL };
-
-/// Fewer pending requests are still in the CPU cache.
-const LOOK_AHEAD_FROM: usize = 64;
-const USUAL_REQUEST_BYTES: usize = 256;
 
 /// A command that was executed.
 #[derive(Clone, Copy)]
@@ -109,21 +104,6 @@ impl PendingRequests {
         }
         self.entries[index] = Some(entry);
         self.count += 1;
-    }
-
-    /// Loads the requests that these events are likely to complete. With many in flight they have left the CPU cache.
-    pub(super) fn look_ahead(&self, events: &[Event]) {
-        if self.count < LOOK_AHEAD_FROM {
-            return;
-        }
-        for event in events {
-            if let Event::CommandBegan(command) = event
-                && let Some(Some(entry)) = self.entries.get(command.request as usize)
-            {
-                prefetch(&raw const *entry);
-                prefetch((&raw const *entry.request).cast::<[u8; USUAL_REQUEST_BYTES]>());
-            }
-        }
     }
 
     /// Removes and returns the request that waits for this command.

@@ -14,7 +14,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering};
 use std::task::{Poll, Waker};
 
-use accounts::prefetch::prefetch;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
@@ -35,9 +34,6 @@ pub const UNSENT_BYTES_MAX: usize = 256 * 1024 * 1024;
 pub const UNSENT_BYTES_EACH: usize = 64 * 1024;
 /// The memory that a shared message is charged to each connection.
 pub const SHARED_BYTES: usize = 64;
-
-/// An execution report in JSON is a little shorter.
-const USUAL_MESSAGE_BYTES: usize = 640;
 
 /// More than this fills a write by itself, and is not held for a response.
 const HELD_BYTES_MAX: usize = 32 * 1024;
@@ -296,8 +292,6 @@ impl Outbox {
             write(&mut queue.frames);
             queue.frames_count += 1;
             queue.measure(measured);
-            // Unlocking waits for the bytes of a message, so the place of the next one should be in the cache.
-            prefetch(queue.frames.as_ptr_range().end.cast::<[u8; USUAL_MESSAGE_BYTES]>());
         });
     }
 
