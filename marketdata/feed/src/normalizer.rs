@@ -238,6 +238,10 @@ impl ListingState {
     }
 
     fn trade(&mut self, trade: &Trade) -> Option<Change> {
+        if self.shown.is_none() {
+            // A renewed connection may deliver it again, after the book and newer trades.
+            self.trades.skip(trade);
+        }
         let Trade { scales, taker, .. } = *trade;
         let price = multiplier::price(trade.price.into(), scales.price, self.listing.multiplier)?;
         let quantity =

@@ -175,10 +175,12 @@ impl MirrorLog {
         let mut is_later = |logged: &(Side, Quantity)| {
             of_venue.any(|trade| (trade.taker, trade.quantity) == *logged)
         };
-        if !self.trades.iter().all(&mut is_later) {
-            failures.push(
-                "the log has a trade of the venue twice, out of order, or changed".to_owned(),
-            );
+        if let Some(index) = self.trades.iter().position(|logged| !is_later(logged)) {
+            failures.push(format!(
+                "the log has a trade of the venue twice, out of order, or changed: number {} of {SYMBOL}, for {}",
+                index + 1,
+                self.trades[index].1
+            ));
         }
         let mut of_venue = steps.map(|step| best_levels(market.book(step))).peekable();
         let is_not_older = |logged: &Book| {

@@ -19,6 +19,13 @@ pub(super) struct SeenTrades {
 }
 
 impl SeenTrades {
+    /// Records a trade that is not emitted. It does not decide which stream is used.
+    pub(super) fn skip(&mut self, trade: &Trade) {
+        if self.is_aggregate.is_some() {
+            self.is_first(trade);
+        }
+    }
+
     /// Records a trade, and returns whether it is new. A trade without an id always is.
     pub(super) fn is_first(&mut self, trade: &Trade) -> bool {
         if *self.is_aggregate.get_or_insert(trade.is_aggregate) != trade.is_aggregate {

@@ -205,6 +205,17 @@ fn a_trade_is_emitted_once_until_the_venue_may_restart_its_ids() {
 }
 
 #[test]
+fn a_trade_that_came_while_the_book_was_lost_is_not_emitted_later() {
+    let mut pipeline = Pipeline::synced();
+    assert_eq!(pipeline.trade("trade", 7), "0 trade s7@99");
+    assert!(pipeline.update(20, "1@99/").starts_with("0 resyncing"));
+    assert_eq!(pipeline.trade("trade", 8), "");
+    pipeline.offer(20, "1@99/1@101");
+    assert_eq!(pipeline.trade("trade", 9), "0 trade s9@99");
+    assert_eq!(pipeline.trade("trade", 8), "");
+}
+
+#[test]
 fn bitgets_new_trades_are_emitted_oldest_first_and_its_old_ones_never() {
     let mut it = Pipeline::new(Bitget::new(Version::V2, Product::Spot, Channel::Books), 1, 0);
     let mut send = |action: &str, channel: &str, data: &str| {
