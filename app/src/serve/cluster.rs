@@ -27,6 +27,11 @@ const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);
 /// How long start-up waits for the other nodes to report their configuration.
 const AGREEMENT_TIMEOUT: Duration = Duration::from_millis(1_500);
 
+/// A returning node takes clients once it is at most this many commands behind the cluster.
+const OPENING_LAG_MAX: u64 = 5_000;
+/// On a slow link more commands than that are always on their way, so it tries only this often.
+const CATCH_UP_ROUNDS_MAX: usize = 20;
+
 /// Links a node to the other configured nodes, and finds out their cluster's id. An error of `may_wait` ends
 /// the wait.
 pub(super) fn link(
@@ -91,6 +96,22 @@ impl ViewLoader<'_> {
             self.catch_up()?;
         }
         self.catch_up()
+    }
+
+    /// A loaded cluster goes on while this node catches up. Orders would wait behind that backlog, and could expire.
+    pub(super) fn catch_up_with_load(
+        &mut self,
+        node: &NodeHandle,
+        may_wait: &mut dyn FnMut() -> Result<()>,
+    ) -> Result<()> {
+        for _ in 0..CATCH_UP_ROUNDS_MAX {
+            let before = self.models.views.sequence.0;
+            self.catch_up_with_cluster(node, may_wait)?;
+            if self.models.views.sequence.0 - before <= OPENING_LAG_MAX {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Waits until the venue is set up. The first leader sets it up. Later, a starting node applies its

@@ -24,6 +24,7 @@ use super::start::Startup;
 use super::supervisor::Supervisor;
 
 const GATEWAY_SLOT: u8 = 1;
+const CATCHING_UP: &str = "starting: it catches up with the other nodes";
 
 /// The slots of a node that does not run yet.
 pub(super) struct Producers {
@@ -142,8 +143,9 @@ impl GatewaySlot {
         let mut loader =
             ViewLoader { reader, models: &mut models, state: &mut state, stop: &signals.stop };
         let mut pending = None;
+        let is_in_cluster = cluster_set_up.is_some();
         if let Some(set_up) = cluster_set_up {
-            let unused = during(port, "starting: it catches up with the other nodes", || {
+            let unused = during(port, CATCHING_UP, || {
                 loader.set_up_venue(start, sealer, &running.handle(), set_up, &mut pause)
             })?;
             if let Some(mut slot) = unused {
@@ -160,6 +162,9 @@ impl GatewaySlot {
             // The response comes after the events that the views have, which may be millions.
             slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
             slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;
+        }
+        if is_in_cluster {
+            during(port, CATCHING_UP, || loader.catch_up_with_load(&running.handle(), &mut pause))?;
         }
         loader.catch_up()?;
         let reader = loader.reader;

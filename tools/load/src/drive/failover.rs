@@ -1,5 +1,5 @@
 //! The load generator for a cluster whose nodes fail. Each account has one connection, to its home node if that
-//! trades and else to another. No order is ever sent again. The caller gets an event for each order and each outcome.
+//! is ready and else to another. No order is ever sent again. The caller gets an event for each order and each outcome.
 
 mod connector;
 
@@ -352,7 +352,7 @@ impl FailoverLoad {
             account.connector.start(others_first.collect());
             account.connect_at_ns = now + RETRY_NS;
         } else if account.node != account.home {
-            account.connector.start(vec![account.home]);
+            account.connector.start_if_ready(account.home);
             account.connect_at_ns = now + HOME_RETRY_NS;
         }
         Ok(())

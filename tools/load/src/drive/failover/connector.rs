@@ -3,7 +3,7 @@
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use sdk::{Credentials, SocketError, unix_ms};
+use sdk::{Credentials, Rest, SocketError, unix_ms};
 use serde_json::json;
 
 use crate::LoadSymbol;
@@ -54,6 +54,13 @@ impl Connector {
         self.attempt = Some(thread::spawn(connect));
     }
 
+    /// Begins to connect to a node if its `/readyz` passes, as a load balancer would.
+    pub(super) fn start_if_ready(&mut self, node: usize) {
+        let client = self.client.clone();
+        let connect = move || if client.is_ready(node) { client.connect(node) } else { Ok(None) };
+        self.attempt = Some(thread::spawn(connect));
+    }
+
     pub(super) fn poll(&mut self) -> Attempt {
         let Some(attempt) = self.attempt.take_if(|attempt| attempt.is_finished()) else {
             return Ok(None);
@@ -63,6 +70,11 @@ impl Connector {
 }
 
 impl Client {
+    fn is_ready(&self, node: usize) -> bool {
+        let rest = Rest::new(&self.nodes[node].replacen("ws", "http", 1)).with_timeout(TIMEOUT);
+        rest.get("/readyz").is_ok_and(|response| response.status == 200)
+    }
+
     fn connect(&self, node: usize) -> Attempt {
         let mut socket = match log_on(&self.nodes[node], &self.credentials, TIMEOUT) {
             Ok(socket) => socket,
