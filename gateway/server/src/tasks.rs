@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use gateway_core::latency::LatencySelection;
+use gateway_core::options::Time;
 use gateway_core::state::venues::LogState;
 use gateway_core::wire::fairness::TIME_SLICE;
 use gateway_core::{EventLogError, Gateway};
@@ -119,7 +120,8 @@ fn run_view_slice(gateway: &Gateway) -> Result<bool, EventLogError> {
 }
 
 fn demand_for_views(gateway: &Gateway) -> Demand {
-    let is_awaited = gateway.host.mirrors.is_some() || gateway.view_queue.job_count() > 0;
+    let plays_recording = gateway.host.mirrors.is_some() && gateway.options.time != Time::Machine;
+    let is_awaited = plays_recording || gateway.view_queue.job_count() > 0;
     let is_under_load = gateway.scheduler.is_under_load();
     let mut core = gateway.views();
     let was_read = core.take_was_read();

@@ -14,7 +14,7 @@ const UNREAD_AFTER: Duration = Duration::from_millis(500);
 /// Who needs the views.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Demand {
-    /// A mirror or a query waits for them now.
+    /// A recording's player or a query waits for them now.
     pub(crate) is_awaited: bool,
     pub(crate) has_subscribers: bool,
     /// There was a query since the last batch.
