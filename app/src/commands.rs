@@ -74,6 +74,9 @@ pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
     let config = load(settings, None)?;
     let options = node_options(&config.local)?;
     if let Some(cluster) = &options.cluster_config {
+        if let Ok(folder) = Folder::open(&options.data) {
+            folder.warn_of_unconfirmed();
+        }
         node::leave_standby_role(&options.data)?;
         node::renumber(&options.data, cluster.node.into())?;
     }
@@ -134,7 +137,7 @@ pub fn instruments(command: &arguments::Instruments, out: &mut dyn Write) -> Res
 }
 
 /// The state of a data folder; a new one when there is none yet.
-pub(crate) fn engine_of(data: &Path) -> Result<Engine> {
+fn engine_of(data: &Path) -> Result<Engine> {
     match NodeFile::exists(data) {
         true => Folder::open(data)?.latest(),
         false => Ok(Engine::new()),

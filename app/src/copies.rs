@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use inspect::point_in_time::PointInTime;
 use node::CopyRange;
-use node::offline::Folder;
+use node::offline::{Folder, Unconfirmed};
 use node::seal::{Sealer, random_bytes};
 
 use crate::bundle;
@@ -18,7 +18,7 @@ pub fn fork(data: &Path, at: Option<PointInTime>, into: &Path, out: &mut dyn Wri
     let last = at.map_or(Ok(u64::MAX), |at| at.command(&folder))?;
     let id = u128::from_le_bytes(random_bytes()?);
     let sequence = node::copy(&folder, data, CopyRange::up_to(last), into, id)?;
-    writeln!(out, "{} has everything up to command {sequence}", into.display())?;
+    write_extent(&folder, into, sequence, out)?;
     if opened.is_bundle() {
         Sealer::open_or_create(into)?;
         writeln!(
@@ -37,7 +37,18 @@ pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
     let sequence = node::copy(&folder, data, all, to, folder.node.identity.cluster)?;
     inspect::fault_hits::copy(data, to)?;
     tls::copy_local_ca(data, to)?;
-    Ok(writeln!(out, "{} has everything up to command {sequence}", to.display())?)
+    write_extent(&folder, to, sequence, out)
+}
+
+fn write_extent(source: &Folder, copy: &Path, last: u64, out: &mut dyn Write) -> Result<()> {
+    write!(out, "{} has everything up to command ", copy.display())?;
+    match source.unconfirmed().filter(|unconfirmed| unconfirmed.first <= last) {
+        Some(Unconfirmed { first, .. }) => {
+            writeln!(out, "{}, and the unconfirmed commands {first} to {last}", first - 1)?
+        }
+        None => writeln!(out, "{last}")?,
+    }
+    Ok(())
 }
 
 /// `outcry restore`: creates a data folder from a backup, which is left unchanged.

@@ -19,6 +19,7 @@ pub fn repair(data: &Path, out: &mut dyn Write) -> Result<()> {
     folder.end(LogKind::Commands)?;
     match folder.end(LogKind::Events) {
         Ok(_) => {
+            folder.warn_of_unconfirmed();
             writeln!(out, "{}: both logs are intact", data.display())?;
             return Ok(());
         }

@@ -8,13 +8,12 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use bus::SavedViews;
 use engine::Engine;
+use node::NodeFile;
 use node::offline::{Folder, load};
-use node::{NodeFile, commands_in};
-use protocol::command::Tick;
-use protocol::{Records, SECOND_NS, Stamp};
+use protocol::{SECOND_NS, Stamp};
 use replication::{Clock, SystemClock};
 use store::segment::LogKind;
-use store::{Disk, ReadFrom, SnapshotFacts};
+use store::{Disk, SnapshotFacts};
 
 /// In the data folder: the old logs, as a data folder of their own.
 const OLD_NAME: &str = "before-repair";
@@ -67,14 +66,8 @@ const STOP_CLEANLY: &str = "the exchange was not stopped cleanly: start it, wait
 fn last_state(folder: &Folder) -> Result<(SnapshotFacts, Engine)> {
     let (facts, state) =
         folder.snapshots.newest_good(u64::MAX, |_| true)?.good.context(STOP_CLEANLY)?;
-    let end = folder.end(LogKind::Commands)?;
-    let mut reader =
-        folder.reader(LogKind::Commands, ReadFrom::Position(facts.commands_position), end)?;
-    while let Some(frame) = reader.next(end)? {
-        ensure!(
-            Records::new(commands_in(&frame)).all(|view| view.is_ok_and(|it| it.is::<Tick>())),
-            STOP_CLEANLY
-        );
-    }
+    // A damaged log would seem to end early.
+    folder.end(LogKind::Commands)?;
+    ensure!(!folder.has_commands_after(facts.sequence)?, STOP_CLEANLY);
     Ok((facts, load(&facts, &state)?))
 }

@@ -14,5 +14,6 @@ pub(crate) fn check_belongs(target: &Target, folder: &Folder) -> Result<()> {
     history::Error::check(found, target.name())?;
     let (database, sequence) = (target.name().to_owned(), fingerprint.sequence);
     ensure!(sequence + 1 >= first, history::Error::Gap { database, sequence, first });
+    folder.warn_of_later_commands("the history database", sequence);
     Ok(())
 }

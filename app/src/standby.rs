@@ -11,6 +11,7 @@ use cli_support::text::shell_word;
 use config::Names;
 use inspect::lost;
 use inspect::point_in_time::utc;
+use node::offline::Unconfirmed;
 use node::{LOST_NAME, Rejoined};
 use protocol::{MILLISECOND_NS, Stamp};
 use serde_json::{Value, json};
@@ -163,6 +164,10 @@ fn write_summary(path: &Path, out: &mut dyn Write) -> Result<()> {
     let lost: Value = serde_json::from_slice(&content)?;
     let time = text(&lost["completeUntil"]);
     writeln!(out, "both sites have the commands up to {}, at {time}", lost["lastCommonCommand"])?;
+    if let Some(first) = lost["firstUnconfirmedCommand"].as_u64() {
+        let last = lost["lastCommand"].as_u64().unwrap_or(first);
+        writeln!(out, "{}", Unconfirmed { first, last })?;
+    }
     let accounts = Vec::from_iter(lost["accounts"].as_object().into_iter().flatten());
     let exchange_changes = list(&lost["exchange"]).len();
     let gaps = list(&lost["gaps"]);

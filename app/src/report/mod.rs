@@ -12,7 +12,7 @@ use cli_support::Signals;
 use cli_support::progress::Progress;
 use config::local::ReportSettings;
 use history::{Directive, InitialState, ReportHost, ReportStats, Source, Target, follow};
-use node::offline::Folder;
+use node::offline::{Folder, UnconfirmedPolicy};
 use node::{DataDir, NodeFile, runtime_folder};
 use store::segment::LogKind;
 use store::{CursorKind, Cursors, Disk, Lock, Reporter};
@@ -135,11 +135,13 @@ fn offline_readers(data: &Path) -> Result<Readers> {
             end = (frame.end(), frame.header.last_sequence);
         }
     })?;
+    folder.warn_of_later_commands("the event log", end.1);
     let commands = folder.end(LogKind::Commands)?;
     let cursors = Cursors::anonymous()?;
     cursors.publish(CursorKind::Published, end.0, end.1);
     cursors.publish(CursorKind::Committed, commands, end.1);
-    if let Some(fenced) = folder.latest()?.epochs().fence {
+    let committed = Folder::open_with(data, UnconfirmedPolicy::Exclude)?.latest()?;
+    if let Some(fenced) = committed.epochs().fence {
         cursors.set_fence(fenced.sequence.0);
     }
     folder.readers(cursors.reader())

@@ -6,11 +6,11 @@ use std::path::Path;
 use config::generated::Generated;
 use generator::PricePath;
 use marketdata::Market;
+use node::offline::{Folder, UnconfirmedPolicy};
 use node::venue::VenueState;
 use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Stamp};
 
-use crate::commands::engine_of;
 use crate::feed::generated::{FOLLOWED_PRICES, api_of};
 use crate::generated::plan::{ExistingModels, in_current_series};
 
@@ -40,7 +40,9 @@ impl GeneratedVenues {
             return None;
         }
         // The start itself reports a folder that cannot be read.
-        let state = engine_of(data).map(|engine| VenueState::of(&engine)).unwrap_or_default();
+        let folder = Folder::open_with(data, UnconfirmedPolicy::Exclude);
+        let engine = folder.and_then(|folder| folder.latest());
+        let state = engine.map(|engine| VenueState::of(&engine)).unwrap_or_default();
         let models = state.price_models.iter();
         let models = models.map(|(symbol, model)| (&state.instruments[symbol], *model));
         let venues = GeneratedVenues { symbols, generated, newest: Stamp(0) };

@@ -155,7 +155,7 @@ fn fill(
     let [commands_begin, events_begin] = begin(from, part.after)?;
     let log =
         |kind, start, end, last| copy_log(from, kind, (start, end), last, &data_dir.log, identity);
-    let commands = log(LogKind::Commands, commands_begin, from.committed()?, part.last);
+    let commands = log(LogKind::Commands, commands_begin, from.commands_end()?, part.last);
     let commands = commands.context("command log")?;
     let last = commands.sequence.min(part.last);
     // If a node is writing, there may be events of later commands by now.

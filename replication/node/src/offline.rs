@@ -1,8 +1,10 @@
 //! Read-only access to a data folder, for replay, verify and inspect. It needs no configuration, and works
 //! while a node runs on the folder.
 
-use std::path::Path;
-use std::sync::Arc;
+mod log_end;
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, bail};
 use bus::{DataDir, Fingerprint, LogMatch, NodeFile, Readers, runtime_folder};
@@ -18,6 +20,7 @@ use store::{
 use crate::pipeline::frames::{apply_each, each_command};
 use crate::pipeline::hashing::EventsHash;
 use crate::pipeline::skips::Skips;
+pub use log_end::{Unconfirmed, UnconfirmedPolicy};
 
 /// A data folder, opened read-only.
 pub struct Folder {
@@ -28,6 +31,10 @@ pub struct Folder {
     /// The cache of a node that runs on the folder or was killed there. Its newest events may not be in the
     /// files yet.
     pub event_cache: Option<CacheReader>,
+    data: PathBuf,
+    policy: UnconfirmedPolicy,
+    /// Set by the first scan of the commands that finds some.
+    unconfirmed: OnceLock<Unconfirmed>,
 }
 
 /// The state that a replay starts from.
@@ -39,13 +46,26 @@ pub struct ReplayStart {
 
 impl Folder {
     pub fn open(data: &Path) -> Result<Folder> {
+        Folder::open_with(data, UnconfirmedPolicy::of(data))
+    }
+
+    pub fn open_with(data: &Path, policy: UnconfirmedPolicy) -> Result<Folder> {
         let (data_dir, node) = DataDir::existing(data)?;
         let storage = Disk::shared();
         let snapshots = Snapshots::open(Arc::clone(&storage), &data_dir.snapshots, node.identity)?;
         let runtime = runtime_folder(data, &node);
         let cache = runtime.and_then(|runtime| store::runtime::event_cache(&runtime).ok());
         let event_cache = cache.map(CacheReader::preferring_files);
-        Ok(Folder { storage, data_dir, node, snapshots, event_cache })
+        Ok(Folder {
+            storage,
+            data_dir,
+            node,
+            snapshots,
+            event_cache,
+            data: data.to_owned(),
+            policy,
+            unconfirmed: OnceLock::new(),
+        })
     }
 
     /// The end of the valid part of a log. Anything after it is torn or still being written. Damage below the
@@ -92,33 +112,6 @@ impl Folder {
 
     fn cache(&self, kind: LogKind) -> Option<CacheReader> {
         self.event_cache.clone().filter(|_| kind == LogKind::Events)
-    }
-
-    /// The end of the committed part of the command log. In a cluster the rest may still be truncated, and a
-    /// start does not apply it.
-    pub fn committed(&self) -> Result<u64> {
-        self.scan_committed(&mut |_| {})
-    }
-
-    /// Finds the end of the committed part, and calls `visit` for every frame up to there.
-    pub fn scan_committed(&self, visit: &mut dyn FnMut(&Frame<'_>)) -> Result<u64> {
-        if !self.node.in_cluster {
-            return self.scan(LogKind::Commands, visit);
-        }
-        let facts = Durable::peek(self.storage.as_ref(), &self.data_dir.durable)?;
-        let known = facts.cluster.unwrap_or_default().committed_position;
-        // Only committed commands have events.
-        let mut executed = 0;
-        self.scan(LogKind::Events, &mut |frame| executed = frame.header.last_sequence)?;
-        let mut committed = 0;
-        self.scan(LogKind::Commands, &mut |frame| {
-            let end = frame.end();
-            if end <= known || frame.header.last_sequence <= executed {
-                committed = end;
-                visit(frame);
-            }
-        })?;
-        Ok(committed)
     }
 
     /// The saved views. `None` if the folder was never served.
@@ -258,7 +251,8 @@ impl Folder {
         }
         let engine = self.at(sequence)?;
         let next = ReadFrom::Sequence(engine.last_sequence().0 + 1);
-        let commands_position = self.reader(LogKind::Commands, next, self.committed()?)?.position();
+        let commands_position =
+            self.reader(LogKind::Commands, next, self.commands_end()?)?.position();
         Ok(ReplayStart { engine, facts: SnapshotFacts { commands_position, ..beginning.facts } })
     }
 
@@ -320,7 +314,7 @@ pub struct Commands {
 
 impl Commands {
     pub fn of(folder: &Folder, from: u64) -> Result<Commands> {
-        let end = folder.committed()?;
+        let end = folder.commands_end()?;
         let reader = folder.reader(LogKind::Commands, ReadFrom::Position(from), end)?;
         Ok(Commands { reader, end, skips: folder.skips(from) })
     }

@@ -27,7 +27,9 @@ struct Events {
 
 impl Events {
     fn of(folder: &Folder) -> Result<Events> {
-        let end = folder.end(LogKind::Events)?;
+        let mut last = 0;
+        let end = folder.scan(LogKind::Events, &mut |frame| last = frame.header.last_sequence)?;
+        folder.warn_of_later_commands("the event log", last);
         let reader = folder.reader(LogKind::Events, ReadFrom::Start, end)?;
         Ok(Events { reader, end, records: Vec::new(), began: None, story: Story::new() })
     }

@@ -53,11 +53,17 @@ pub fn describe(former: &FormerPrimary) -> Result<Value> {
     if former.may_be_behind {
         gaps.push(OTHER_NODES.to_owned());
     }
+    let unconfirmed = former.folder.as_ref().and_then(Folder::unconfirmed);
+    // The new primary has only committed commands.
+    let first_unconfirmed = unconfirmed
+        .map(|unconfirmed| unconfirmed.first.max(former.last_common + 1))
+        .filter(|first| *first <= last_command);
     Ok(json!({
         "version": VERSION,
         "lastCommonCommand": former.last_common,
         "completeUntil": utc(former.complete_until),
         "lastCommand": last_command,
+        "firstUnconfirmedCommand": first_unconfirmed,
         "isComplete": gaps.is_empty(),
         "gaps": gaps,
         "accounts": lost.accounts,

@@ -60,7 +60,7 @@ fn numbers(text: &str, between: char) -> impl Iterator<Item = Option<u64>> + '_ 
 impl PointInTime {
     /// The last command at or before this point. Fails if the point is not in the log.
     pub fn command(self, folder: &Folder) -> Result<u64> {
-        let end = folder.committed()?;
+        let end = folder.commands_end()?;
         let mut reader = folder.reader(LogKind::Commands, ReadFrom::Start, end)?;
         let (mut last, mut first) = (None, None);
         while let Some(frame) = reader.next(end)? {

@@ -202,6 +202,7 @@ pub fn print_result(name: &str, result: Result<String>, out: &mut dyn Write) -> 
 /// Prints the content of a folder: its identity, segments, durable facts, snapshots and live cursors.
 pub fn inspect(data: &Path, out: &mut dyn Write) -> Result<()> {
     let folder = Folder::open(data)?;
+    folder.warn_of_unconfirmed();
     let identity = folder.node.identity;
     let log = folder.data_dir.log.display();
     writeln!(out, "cluster {:032x} node {}", identity.cluster, identity.node)?;

@@ -23,7 +23,7 @@ use super::links::credentials;
 use super::messages::{Comparison, LogPoint, Message, PeerStatus};
 use super::reboots;
 use super::role_file::RoleFile;
-use crate::offline::{Folder, load};
+use crate::offline::{Folder, UnconfirmedPolicy, load};
 use crate::seal::copy_key;
 
 pub const LOST_NAME: &str = "lost.json";
@@ -127,16 +127,13 @@ pub fn rejoin(
     Ok(Rejoined::Moved(kept))
 }
 
-/// Opens the log with all its frames. A cluster acknowledges commands before their commit position is on disk, so the
-/// frames after that position count too. `None` if the log was in memory, and is gone.
+/// Opens the log with its unconfirmed commands. `None` if the log was in memory, and is gone.
 fn open_whole_log(data: &Path, file: &NodeFile) -> Result<Option<Folder>> {
     let data_dir = DataDir::of(data, file);
     if data_dir.in_memory && !data_dir.log.exists() {
         return Ok(None);
     }
-    let mut folder = Folder::open(data)?;
-    folder.node.in_cluster = false;
-    Ok(Some(folder))
+    Folder::open_with(data, UnconfirmedPolicy::Include).map(Some)
 }
 
 fn newest_state(data: &Path, file: &NodeFile) -> Result<Engine> {
@@ -178,13 +175,12 @@ fn move_aside(data: &Path, staging: &Path) -> Result<PathBuf> {
     Ok(kept)
 }
 
-/// Moves a log in shared memory into the data folder, because the next start would replace it there. The log becomes
-/// that of a single node, so that `explain` and `replay` read all that `lost.json` lists.
+/// Moves a log in shared memory into the data folder, because the next start would replace it there.
 fn bring_log_home(data: &Path) -> Result<()> {
-    let file = NodeFile { in_cluster: false, ..NodeFile::read(&Disk, data)? };
+    let file = NodeFile::read(&Disk, data)?;
     let DataDir { log, durable, .. } = DataDir::of(data, &file);
     let Some(home) = file.memory_home().filter(|_| log.exists()) else {
-        return file.write(&Disk, data);
+        return Ok(());
     };
     for kind in [LogKind::Commands, LogKind::Events] {
         for number in segment::list(&Disk, &log, kind)? {
@@ -283,7 +279,7 @@ fn last_common_command(
 
 /// A binary search for the last frame that both logs have. `None` if retention has removed it from one of them.
 fn search(folder: &Folder, primary: &mut Primary) -> Result<Option<LogPoint>> {
-    let end = folder.committed()?;
+    let end = folder.commands_end()?;
     // The end of the frame with this index, or that of the log.
     let point_after = |index: u64| {
         let reader =

@@ -60,7 +60,7 @@ pub(super) fn read(folder: &Folder, from: u64, batches: Batches) -> Result<()> {
     // `None` means that the replay has ended. The rest of the log is still verified.
     let (mut open, mut next) = (batches.take_empty(), from);
     let skips = folder.skips(from);
-    let end = folder.scan_committed(&mut |frame| {
+    let end = folder.scan_commands(&mut |frame| {
         let Some(mut batch) = open.take_if(|_| frame.position == next) else { return };
         (batch.end, next) = (frame.end(), frame.end());
         let decoded = each_command(frame, &skips, |input| {

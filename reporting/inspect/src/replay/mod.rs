@@ -111,7 +111,7 @@ fn replay_folder(
     if printer.is_some() {
         // No story is printed for a damaged folder.
         folder.end(LogKind::Events)?;
-        folder.committed()?;
+        folder.commands_end()?;
     }
     let (facts, room) = (begin.facts, folder.commands_end_max()?);
     let (to_marks, marks) = sync_channel(MARKS_AHEAD_MAX);

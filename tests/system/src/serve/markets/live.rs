@@ -32,7 +32,7 @@ type Book = [Vec<(Price, Amount)>; 2];
 fn books(data: &Path, is_selected: impl Fn(&Command) -> bool) -> BTreeMap<u64, Book> {
     let (folder, mut engine, mut books) =
         (Folder::open(data).unwrap(), Engine::new(), BTreeMap::new());
-    let end = folder.committed().unwrap();
+    let end = folder.commands_end().unwrap();
     let mut reader = folder.reader(LogKind::Commands, ReadFrom::Start, end).unwrap();
     while let Some(frame) = reader.next(end).unwrap() {
         for view in Records::new(frame.payload) {
