@@ -57,8 +57,8 @@ impl ListenKeyStreams {
                 is_of_logon: false,
                 filter: Filter::default(),
             };
-            if core.shared.is_cut_off() {
-                subscriber.outbox.close(Close::CutOff);
+            if let Some(reason) = core.shared.cut_off_reason() {
+                subscriber.outbox.close(reason);
             } else if ends > core.client_time() {
                 // It may be subscribed to this account already.
                 let _ = self.users.subscribe(account, listener);
@@ -92,8 +92,8 @@ impl ClientApi for ListenKeyStreams {
         }
     }
 
-    fn end_user_streams(&mut self, now: Stamp) {
-        self.users.close_all(now);
+    fn end_user_streams(&mut self, now: Stamp, reason: Close) {
+        self.users.close_all(now, reason);
     }
 }
 

@@ -4,6 +4,7 @@ use gateway_core::error::ApiError;
 use gateway_core::latency::{LatencyReport, LatencySelection};
 use gateway_core::state::publishers::LatencyPublisher;
 use gateway_core::state::{ClientApi, OrderState};
+use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
 use protocol::{Event, Stamp};
 
@@ -78,8 +79,8 @@ impl ClientApi<OrderState> for SocketSubscriptions {
         self.users.settle(state.stamp, &state.accounts, &state.market);
     }
 
-    fn end_user_streams(&mut self, now: Stamp) {
-        self.users.close_all(now);
+    fn end_user_streams(&mut self, now: Stamp, reason: Close) {
+        self.users.close_all(now, reason);
     }
 }
 

@@ -248,9 +248,9 @@ impl Users {
     }
 
     /// Ends every stream and closes its connection, because some clients ignore the termination event.
-    pub(crate) fn close_all(&mut self, stamp: Stamp) {
+    pub(crate) fn close_all(&mut self, stamp: Stamp, reason: Close) {
         for listener in self.listeners.drain().flat_map(|(_, listeners)| listeners) {
-            listener.end_with(stamp, Some(Close::CutOff));
+            listener.end_with(stamp, Some(reason));
         }
     }
 

@@ -8,6 +8,7 @@ use protocol::synthetic::SourceTraded;
 use protocol::{Event, Stamp};
 
 use super::views::Views;
+use crate::wire::outbox::Close;
 
 /// The subscribers of a client-facing API. It is notified of each event after its thread's state `S` has applied it:
 /// the views, or the state of an order thread. The traits of [`publishers`](super::publishers) add further duties.
@@ -52,7 +53,7 @@ pub trait ClientApi<S = Views>: Send {
 
     /// Closes its user data streams. Other nodes may be trading without this one, so the streams would miss
     /// fills.
-    fn end_user_streams(&mut self, _now: Stamp) {}
+    fn end_user_streams(&mut self, _now: Stamp, _reason: Close) {}
 
     /// Closes its streams of this exchange's market data. Another site has taken over, so they would stay silent.
     fn end_market_streams(&mut self, _now: Stamp) {}

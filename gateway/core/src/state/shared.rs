@@ -19,6 +19,7 @@ use crate::latency::Latency;
 use crate::options::{Options, Time};
 use crate::request_log::RequestLog;
 use crate::secret_filter::SECRETS;
+use crate::wire::outbox::Close;
 
 /// The most order-by-order snapshots that are encoded at a time.
 const SNAPSHOTS_MAX: usize = 64;
@@ -129,9 +130,14 @@ impl SharedState {
         self.is_draining.store(true, Ordering::Release);
     }
 
-    /// Whether other nodes or another site could be trading without this node.
-    pub fn is_cut_off(&self) -> bool {
-        self.check_not_cut_off().is_err()
+    /// The reason to close user data streams, if other nodes or another site could be trading without this node.
+    pub fn cut_off_reason(&self) -> Option<Close> {
+        self.check_not_cut_off().err()?;
+        Some(match self.host.node.site_role() {
+            SiteRole::Primary => Close::CutOff,
+            SiteRole::Standby => Close::StandbyBehind,
+            SiteRole::Fenced => Close::Fenced,
+        })
     }
 
     pub fn check_not_cut_off(&self) -> Result<(), ApiError> {

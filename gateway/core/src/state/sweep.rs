@@ -28,8 +28,10 @@ impl Sweep {
             return false;
         }
         self.last = now;
-        if std::mem::replace(&mut self.was_cut_off, shared.is_cut_off()) && self.was_cut_off {
-            apis.each().for_each(|mut api| api.end_user_streams(time));
+        let reason = shared.cut_off_reason();
+        let was_cut_off = std::mem::replace(&mut self.was_cut_off, reason.is_some());
+        if was_cut_off && let Some(reason) = reason {
+            apis.each().for_each(|mut api| api.end_user_streams(time, reason));
         }
         if shared.host.is_fenced() {
             apis.each().for_each(|mut api| api.end_market_streams(time));

@@ -202,9 +202,9 @@ impl ClientApi<OrderState> for Sessions {
         self.reporter = reporter;
     }
 
-    fn end_user_streams(&mut self, _: Stamp) {
+    fn end_user_streams(&mut self, _: Stamp, reason: Close) {
         let with_reports = self.all().filter(|it| it.role != Role::MarketData);
-        with_reports.for_each(|it| it.sender.log_out(Close::CutOff.frame().1));
+        with_reports.for_each(|it| it.sender.log_out(reason.frame().1));
     }
 
     fn end_market_streams(&mut self, _: Stamp) {

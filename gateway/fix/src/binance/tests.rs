@@ -7,6 +7,7 @@ use std::time::Duration;
 use fix::frame::FrameError;
 use gateway_core::state::Failure;
 use gateway_core::testing::{ALICE, NOW};
+use gateway_core::wire::outbox::Close;
 use protocol::command::key_permission;
 use protocol::event::{CommandRefused, KeyRemoved};
 use protocol::{ApiKey, Command, CommandPart, MILLISECOND_NS, RejectReason};
@@ -313,7 +314,12 @@ fn only_a_session_that_asked_for_it_cancels_on_disconnect() {
 fn sessions_end_with_their_key_with_the_link_to_the_cluster_and_with_the_server() {
     let (mut venue, mut orders) = trader();
     let mut market_data = logged_on(&mut venue, Role::MarketData, "B", "");
-    venue.gateway.orders(0).apis.each().for_each(|mut api| api.end_user_streams(NOW));
+    venue
+        .gateway
+        .orders(0)
+        .apis
+        .each()
+        .for_each(|mut api| api.end_user_streams(NOW, Close::CutOff));
     expect(&mut orders, &["35=5"]);
     expect(&mut market_data, &[]);
     venue.publish(&[KeyRemoved { account: ALICE, key: ApiKey::new("key").unwrap() }.into()]);

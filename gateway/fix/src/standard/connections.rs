@@ -158,8 +158,8 @@ impl ClientApi for Connections {
         }
     }
 
-    fn end_user_streams(&mut self, _: Stamp) {
-        self.all().for_each(|it| it.close(Close::CutOff));
+    fn end_user_streams(&mut self, _: Stamp, reason: Close) {
+        self.all().for_each(|it| it.close(reason));
     }
 
     fn end_market_streams(&mut self, _: Stamp) {

@@ -165,9 +165,9 @@ impl ListenKeys {
     }
 
     /// Closes every subscribed connection, because this node may miss events. The keys stay valid.
-    pub(super) fn close_connections(&mut self) {
+    pub(super) fn close_connections(&mut self, reason: Close) {
         for key in self.by_account.values_mut().flatten() {
-            key.listeners.drain(..).for_each(|it| it.subscriber.outbox.close(Close::CutOff));
+            key.listeners.drain(..).for_each(|it| it.subscriber.outbox.close(reason));
         }
     }
 

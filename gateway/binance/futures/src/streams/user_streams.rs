@@ -62,8 +62,8 @@ impl ClientApi for FuturesUserStreams {
         }
     }
 
-    fn end_user_streams(&mut self, _: Stamp) {
-        self.keys.close_connections();
+    fn end_user_streams(&mut self, _: Stamp, reason: Close) {
+        self.keys.close_connections(reason);
     }
 }
 
@@ -108,8 +108,10 @@ impl UserStreams for FuturesUserStreams {
 
     fn follow(&mut self, core: &ViewCore, to: &Subscriber, request: &Request, is_combined: bool) {
         match request {
-            Request::Subscribe(_) if core.shared.is_cut_off() => to.outbox.close(Close::CutOff),
-            Request::Subscribe(names) => self.subscribe(core, to, names, is_combined),
+            Request::Subscribe(names) => match core.shared.cut_off_reason() {
+                Some(reason) => to.outbox.close(reason),
+                None => self.subscribe(core, to, names, is_combined),
+            },
             Request::Unsubscribe(names) => {
                 names.iter().for_each(|name| self.keys.unsubscribe(&name.text, to.connection))
             }

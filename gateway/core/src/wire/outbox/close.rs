@@ -31,6 +31,8 @@ pub enum Close {
     CutOff,
     /// Another site has taken over.
     Fenced,
+    /// This standby's lag is above its limit, so its user data would be late.
+    StandbyBehind,
     /// The exchange stops.
     ShuttingDown,
     /// Its FIX session has ended.
@@ -64,6 +66,9 @@ impl Close {
             Close::CutOff => (1013, "this node is cut off from its cluster: connect to another"),
             Close::Fenced => {
                 (1013, "this exchange is fenced: connect to the site that has taken over")
+            }
+            Close::StandbyBehind => {
+                (1013, "this standby is too far behind: connect to the primary")
             }
             Close::ShuttingDown => (1001, "server shutdown"),
             Close::LoggedOut => (1000, "logged out"),

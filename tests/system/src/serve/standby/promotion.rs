@@ -36,6 +36,8 @@ fn a_switchover_keeps_the_orders_the_ids_and_the_numbers_of_a_fix_session() {
     first.send("D", &format!("11=a|{resting}"));
     let order: u64 = value(&first.expect("150=0"), 37).parse().unwrap();
     let mut stream = Socket::open(&primary.ws, "/ws/btcusdt@trade");
+    let mut user_data = primary.logged_on(&key);
+    user_data.ok("userDataStream.subscribe", &serde_json::json!({}));
     let mut market_data = Client::standard(&primary, "FIX_MD", "PRICES");
     market_data.send_logon(&key, "141=Y");
     market_data.expect("35=A");
@@ -43,6 +45,8 @@ fn a_switchover_keeps_the_orders_the_ids_and_the_numbers_of_a_fix_session() {
     let text = output(|out| outcry::standby::promote(&settings, false, out)).unwrap();
     assert_eq!(stream.next()["e"], "serverShutdown");
     assert!(market_data.expect("35=5").contains("fenced"));
+    let (_, _, reason) = user_data.until_closed();
+    assert!(reason.contains("fenced"), "{reason}");
     assert!(text.contains("without loss"), "{text}");
     assert_eq!(role(&primary), "fenced");
     assert_rejects_orders(&primary, &key);
