@@ -14,6 +14,8 @@ use cli_support::open::path_parser;
 
 use drill::{DrillBot, Failover};
 
+pub(crate) const DEFAULT_SEED: u64 = 7;
+
 /// The file to which `cluster --demo` writes its addresses and keys.
 pub(crate) const CLUSTER_DEMO_ENV: &str = "./outcry-cluster/demo.env";
 
@@ -92,7 +94,7 @@ pub struct Serve {
     #[arg(long, alias = "port", value_name = "ADDR")]
     pub listen: Option<String>,
     /// Random seed of generated prices, the demo's bots and the prices inside recorded candles; with --lockstep, of all generated values
-    #[arg(long, default_value_t = 7)]
+    #[arg(long, default_value_t = DEFAULT_SEED)]
     pub seed: u64,
     /// Add the fault rules of a scenario of `outcry certify`, such as timeout-placed
     #[arg(long, value_name = "NAME")]

@@ -93,6 +93,7 @@ pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<
     let client = AdminClient::of(settings)?;
     let data = load_with_names(settings, None, Names::AlsoOthers)?.local.data_directory;
     let is_here = Lock::is_held(&data);
+    let before = client.request("GET", "standby", &Value::Null)?;
     let promotion = client.request("POST", "standby/promote", &json!({ "force": force }))?;
     writeln!(out, "promoted {}", promotion_text(&promotion))?;
     if let Some(lag) = promotion["lagMs"].as_u64() {
@@ -100,6 +101,9 @@ pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<
             out,
             "the lag was {lag} ms. `outcry standby rejoin` at the old primary lists the lost orders"
         )?;
+    }
+    for difference in list(&before["differences"]).iter().filter(|_| force) {
+        writeln!(out, "ignored: {}", text(difference))?;
     }
     out.flush()?;
     let deadline = Instant::now() + RESTART_TIMEOUT;

@@ -19,6 +19,9 @@ use crate::demo_account;
 use crate::generated::plan::{self as generated, GeneratedBooks};
 use crate::markets::instruments;
 
+/// A standby lists this many differences between its file and the log.
+const DIFFERENCES_MAX: usize = 10;
+
 /// Commands that the start proposes.
 pub(super) struct StartupPlan {
     pub(super) venue: Vec<Command>,
@@ -30,7 +33,7 @@ impl Startup<'_> {
     /// Plans the commands that the venue is missing, including the demo's keys.
     /// `is_promotion`: the last command of the log has made this site the primary.
     pub(super) fn plan(&mut self, state: &VenueState, is_promotion: bool) -> Result<StartupPlan> {
-        self.unapplied_difference = None;
+        self.unapplied_differences.clear();
         if self.demo.is_some() && self.admin_token.is_none() {
             self.admin_token = Some(demo::admin_token(self.data())?);
         }
@@ -40,9 +43,12 @@ impl Startup<'_> {
             return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
         }
         let sealer = Arc::new(self.sealer(state)?);
-        if is_promotion && let Some(difference) = self.difference_from(state, &sealer) {
-            self.unapplied_difference = Some(difference);
-            return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
+        if is_promotion {
+            self.unapplied_differences = self.differences_from(state, &sealer);
+        }
+        if !self.unapplied_differences.is_empty() {
+            let venue = source_change::withdraw_live_mirrors(state)?;
+            return Ok(StartupPlan { venue, keys: Vec::new(), sealer });
         }
         let mut venue = self.missing(state, &sealer, true)?;
         let keys = self.missing_keys(state, &sealer)?;
@@ -112,19 +118,26 @@ impl Startup<'_> {
         Ok(commands)
     }
 
-    /// The first change that applying the configuration would make, or the reason why it cannot be applied.
-    pub(super) fn difference_from(&self, state: &VenueState, sealer: &Sealer) -> Option<String> {
-        let first_change = || {
+    /// The changes that applying the configuration would make, or the reason why it cannot be applied.
+    pub(super) fn differences_from(&self, state: &VenueState, sealer: &Sealer) -> Vec<String> {
+        let planned_changes = || {
             let config = Changes::new(state, sealer, self.data()).of(&self.config)?;
             let is_change = |step: &Step| {
                 !matches!(step.command, Command::SetRules(_))
                     && !self.is_left_to_leader(&step.command, state)
             };
             let steps = plan(&config, state, sealer)?.steps;
-            anyhow::Ok(steps.into_iter().find(is_change).map(|step| step.text))
+            anyhow::Ok(steps.into_iter().filter(is_change).map(|step| step.text).collect())
         };
-        let text = first_change().unwrap_or_else(|error| Some(format!("{error:#}")))?;
-        Some(text.lines().next().unwrap_or_default().to_owned())
+        let mut differences = source_change::differences(self.sources.as_ref(), state);
+        for text in planned_changes().unwrap_or_else(|error| vec![format!("{error:#}")]) {
+            differences.extend(text.lines().next().map(str::to_owned));
+        }
+        if let more @ 1.. = differences.len().saturating_sub(DIFFERENCES_MAX) {
+            differences.truncate(DIFFERENCES_MAX);
+            differences.push(format!("{more} more, which `outcry config plan` lists"));
+        }
+        differences
     }
 
     /// The commands that set the price models, and the instruments whose books are generated.

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use anyhow::Result;
 use node::venue::VenueState;
 use protocol::command::{AccountName, MassCancel};
 use protocol::instrument::Symbol;
-use protocol::mirror::SetMirror;
+use protocol::mirror::{SetMirror, WithdrawMirror};
 use protocol::{Command, Envelope, MassCancelCause, Text};
 use tracing::warn;
 
@@ -18,6 +19,28 @@ pub(super) struct SourceChanges {
     pub(super) commands: Vec<Command>,
     /// The mirrors that the commands end, so that readers of the log see where their new source begins.
     pub(super) ended: BTreeSet<Symbol>,
+}
+
+fn live_mirrors(state: &VenueState) -> impl Iterator<Item = Symbol> {
+    state.mirrors.keys().copied().filter(|symbol| !state.price_models.contains_key(symbol))
+}
+
+/// The mirrors that this start would end or begin. The log shows them also when the primary is lost.
+pub(super) fn differences(sources: Option<&Sources>, state: &VenueState) -> Vec<String> {
+    let logged = BTreeSet::from_iter(live_mirrors(state));
+    let instruments = sources.iter().flat_map(|sources| &sources.instruments);
+    let wanted = BTreeSet::from_iter(instruments.map(|instrument| instrument.symbol));
+    let ended = logged.difference(&wanted).map(|symbol| format!("no --mirror for {symbol}"));
+    let begun = wanted.difference(&logged).map(|symbol| format!("a further --mirror for {symbol}"));
+    ended.chain(begun).collect()
+}
+
+/// For a start that applies no configuration. Orders must not trade with the books that the last run left.
+pub(super) fn withdraw_live_mirrors(state: &VenueState) -> Result<Vec<Command>> {
+    let envelope = Envelope::INTERNAL;
+    let reason = Text::new("the exchange has started")?;
+    let withdraw = |symbol| WithdrawMirror { envelope, symbol, reason, keeps_orders: false }.into();
+    Ok(live_mirrors(state).map(withdraw).collect())
 }
 
 pub(super) fn plan(sources: Option<&Sources>, state: &VenueState) -> SourceChanges {

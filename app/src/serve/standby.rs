@@ -78,12 +78,13 @@ pub(super) fn watch_configuration(
 ) -> Result<Option<ConfigurationWatch>> {
     let site = &pipeline.standby_links.site;
     let Some(gateway) = gateway.filter(|_| start.is_standby) else {
-        site.set_configuration_problem(start.unapplied_difference.as_ref().map(|difference| {
+        let describe = |difference| {
             format!(
                 "configuration: it is not applied, because it differs from the former primary's ({difference}). \
-                 The next start applies it, so correct it first; `outcry config plan` lists the differences"
+                 The next start applies it, so correct it first"
             )
-        }));
+        };
+        site.set_differences_from_log(start.unapplied_differences.iter().map(describe).collect());
         return Ok(None);
     };
     let readers = pipeline.readers.named("configuration");

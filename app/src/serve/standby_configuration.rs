@@ -46,13 +46,14 @@ impl ConfigurationWatch {
         }
         self.check_at = Instant::now() + CHECK_INTERVAL;
         if self.compared.as_ref() != Some(&self.state) {
-            let problem = start.difference_from(&self.state, &self.sealer).map(|difference| {
+            let describe = |difference| {
                 format!(
                     "configuration: it differs from the primary's ({difference}). Start this standby with the \
-                     primary's configuration; `outcry config plan` lists the differences"
+                     primary's configuration"
                 )
-            });
-            site.set_configuration_problem(problem);
+            };
+            let differences = start.differences_from(&self.state, &self.sealer);
+            site.set_differences_from_log(differences.into_iter().map(describe).collect());
             self.compared = Some(self.state.clone());
         }
         Ok(())

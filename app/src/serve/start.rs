@@ -18,7 +18,7 @@ use super::generated_venues::GeneratedVenues;
 use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
-use super::{certificate, demo, descriptors, publishing, web_ui};
+use super::{certificate, compared, demo, descriptors, publishing, web_ui};
 use crate::commands::load_with_names;
 use crate::feed::generated::expand_source;
 use crate::generated::symbols::{DemoMarket, Pair};
@@ -45,8 +45,8 @@ pub(super) struct Startup<'a> {
     pub(super) regenerates_events: bool,
     /// Known once the node has recovered.
     pub(super) is_standby: bool,
-    /// Set if this start follows a promotion, and leaves the configuration out because it differs from the log.
-    pub(super) unapplied_difference: Option<String>,
+    /// Not empty if this start follows a promotion, and leaves the configuration out because it differs from the log.
+    pub(super) unapplied_differences: Vec<String>,
     /// Where to publish events to other machines.
     pub(super) fanout: Option<fanout::Options>,
     /// The ITCH feed of the current run, and its addresses.
@@ -119,6 +119,7 @@ impl<'a> Startup<'a> {
             args.account.check()?;
             demo_account::set_commission(&args.account, &mut config.venue, &mut demo.venue)?;
         }
+        config.local.standby.compared = compared::values(args, markets, &config);
         // A killed process may have left its ready file behind.
         remove_ready_file(args);
         if has_gateway {
@@ -147,7 +148,7 @@ impl<'a> Startup<'a> {
             log_gap,
             regenerates_events,
             is_standby: false,
-            unapplied_difference: None,
+            unapplied_differences: Vec::new(),
             fanout,
             itch: None,
             sources: None,

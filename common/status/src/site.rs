@@ -92,8 +92,8 @@ pub struct SiteState {
     pub is_split: bool,
     /// What keeps a standby from following, each with the next step.
     pub link_problems: Vec<String>,
-    /// How the configuration differs from the log's, with the next step.
-    pub configuration_problem: Option<String>,
+    /// How the configuration or the clock differs from the primary's, each with the next step.
+    pub differences: Vec<String>,
 }
 
 impl SiteState {
@@ -121,7 +121,7 @@ impl SiteState {
 
     pub fn problems(&self) -> Vec<String> {
         let mut problems = self.link_problems.clone();
-        problems.extend(self.configuration_problem.clone());
+        problems.extend_from_slice(&self.differences);
         if self.role == SiteRole::Primary
             && self.promotion.is_some_and(|promotion| promotion.is_former_fenced == Some(false))
         {

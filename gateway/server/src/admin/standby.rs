@@ -59,6 +59,9 @@ pub(crate) fn write_site(state: &SiteState, json: &mut Json) {
     if let Some(reason) = state.not_ready_reason() {
         json.text_field("nextStep", reason);
     }
+    json.array_field("differences", |json| {
+        state.differences.iter().for_each(|text| json.text(text))
+    });
     json.array_field("problems", |json| state.problems().iter().for_each(|text| json.text(text)));
 }
 

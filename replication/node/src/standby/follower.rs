@@ -103,6 +103,11 @@ impl Follower<'_> {
             self.site.renew_id()?;
         }
         self.peer_epochs.clone_from(&status.epochs);
+        if let Some(setup) = &self.session.peer_setup
+            && self.represents_primary(status)
+        {
+            self.site.compare_with(setup);
+        }
         if let Some(problem) = self.reason_not_to_follow(status) {
             if !matches!(self.step, Step::Idle { .. }) {
                 // Frames may be on their way, so only a new connection can start over.
@@ -292,12 +297,19 @@ impl Follower<'_> {
     }
 
     /// Only a leader knows for sure where the log ends. Another node counts if no leader is linked.
-    fn record_heartbeat(&self, status: &PeerStatus) {
+    fn represents_primary(&self, status: &PeerStatus) -> bool {
         let has_leader =
             lock(&self.site.peers).statuses().any(|other| other.is_leader && other.is_trading());
+        !status.is_standby()
+            && !self.site.flags().epochs().replaces(&status.epochs)
+            && (status.is_leader || !has_leader)
+    }
+
+    fn record_heartbeat(&self, status: &PeerStatus) {
+        let represents_primary = self.represents_primary(status);
         let mut progress = lock(&self.site.progress);
         let is_following = matches!(progress.source, Some((_, FollowState::Following)));
-        if is_following && status.is_trading() && (status.is_leader || !has_leader) {
+        if is_following && status.is_trading() && represents_primary {
             progress.primary_sequence = status.sequence;
             if let Some(sent_at) = self.session.time_of(status) {
                 progress.lag.add_heartbeat(sent_at, status.position);

@@ -1,6 +1,7 @@
 //! The messages of a standby's link. Each is a byte for its kind, then numbers as u64, then bytes if it has any.
 //! A reader ignores what follows the numbers that it knows.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::epoch::{Epochs, Fenced, PROMOTIONS_MAX, Promoted};
@@ -84,6 +85,12 @@ pub(super) struct PeerStatus {
     /// A recent command, and the hash of all events up to it.
     pub(super) hash: (u64, u64),
     pub(super) epochs: Epochs,
+    /// The sender's wall clock at `sent_at`, in milliseconds. Releases up to 0.6 send nothing from here on, which reads as 0.
+    pub(super) wall_ms: u64,
+    /// The port of its `standby.listen`, or 0.
+    pub(super) listen_port: u64,
+    /// The settings that sites compare. Only the first status of a connection has them.
+    pub(super) settings: BTreeMap<String, String>,
 }
 
 impl PeerStatus {
@@ -119,7 +126,18 @@ impl PeerStatus {
         for Promoted { sequence, epoch, complete_until, id_gap } in &self.epochs.promotions {
             numbers.extend([sequence.0, *epoch, complete_until.0, *id_gap]);
         }
+        numbers.extend([self.wall_ms, self.listen_port]);
         numbers
+    }
+
+    /// A count, and then each name and value with its length.
+    fn settings_bytes(&self) -> Vec<u8> {
+        let mut bytes = (self.settings.len() as u64).to_le_bytes().to_vec();
+        for text in self.settings.iter().flat_map(|(name, value)| [name, value]) {
+            bytes.extend((text.len() as u64).to_le_bytes());
+            bytes.extend(text.bytes());
+        }
+        bytes
     }
 
     fn read(numbers: &mut Numbers<'_>) -> Option<PeerStatus> {
@@ -138,6 +156,9 @@ impl PeerStatus {
             lag: Duration::from_micros(numbers.next()?),
             hash: (numbers.next()?, numbers.next()?),
             epochs: numbers.epochs()?,
+            wall_ms: numbers.next().unwrap_or(0),
+            listen_port: numbers.next().unwrap_or(0),
+            settings: numbers.settings()?,
         })
     }
 }
@@ -166,7 +187,7 @@ impl Message {
         let of_point =
             |point: &LogPoint| vec![point.index, point.position, point.sequence, point.stamp];
         let (kind, numbers, bytes): (u8, Vec<u64>, &[u8]) = match self {
-            Message::Status(status) => (STATUS, status.numbers(), &[]),
+            Message::Status(status) => (STATUS, status.numbers(), &status.settings_bytes()),
             Message::Compare(point) => (COMPARE, of_point(point), &[]),
             Message::Follow(point) => (FOLLOW, of_point(point), &[]),
             Message::Compared(result) => (COMPARED, vec![index_of(&COMPARISONS, result)], &[]),
@@ -220,6 +241,18 @@ impl Numbers<'_> {
         all.get(usize::try_from(self.next()?).ok()?).copied()
     }
 
+    fn text(&mut self) -> Option<String> {
+        let length = usize::try_from(self.next()?).ok()?;
+        let (text, rest) = self.0.split_at_checked(length)?;
+        self.0 = rest;
+        String::from_utf8(text.to_vec()).ok()
+    }
+
+    fn settings(&mut self) -> Option<BTreeMap<String, String>> {
+        let count = self.next().unwrap_or(0);
+        (0..count).map(|_| Some((self.text()?, self.text()?))).collect()
+    }
+
     fn point(&mut self) -> Option<LogPoint> {
         Some(LogPoint {
             index: self.next()?,
@@ -268,6 +301,9 @@ mod tests {
             state: FollowState::Diverged,
             lag: Duration::from_micros(8),
             hash: (9, 10),
+            wall_ms: 11,
+            listen_port: 12,
+            settings: [("--seed".to_owned(), "8".to_owned())].into(),
             epochs: Epochs {
                 promotions: vec![promoted],
                 fence: Some(Fenced { sequence, successor: 6 }),

@@ -8,10 +8,12 @@
 //! | `links`, `session`, `messages`, `peers` | the threads, one connection, its messages, and the status of each peer |
 //! | `sender` | on the primary: sends frames and snapshots |
 //! | `follower`, `lag` | on the standby: receives them, and measures the lag |
+//! | `differences` | on the standby: compares settings and clocks |
 //! | `site` | the node's status, and the shared state of the link threads |
 //! | `promotion`, `rejoin` | the operator's commands |
 //! | `reboots` | whether a reboot may have taken the end of a log |
 
+mod differences;
 pub(crate) mod flags;
 pub(crate) mod folder;
 mod follower;

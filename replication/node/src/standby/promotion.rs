@@ -55,10 +55,10 @@ impl Site {
         force: bool,
         progress: &mut PromotionProgress,
     ) -> Result<()> {
-        self.check_can_trade(force)?;
         if !force {
             wait_until(CONNECT_TIMEOUT, || self.has_fence_for(id) || self.source().is_some());
         }
+        self.check_can_trade(force)?;
         let is_begun = self.has_fence_for(id)
             || self
                 .source()
@@ -96,12 +96,13 @@ impl Site {
             self.is_disk_usable(),
             "this standby could not trade, because its disk is full or fails: see /readyz, and repeat the command"
         );
-        match lock(&self.configuration_problem).as_ref() {
-            Some(problem) if !force => {
-                bail!("{problem}. --force promotes it without applying its configuration")
-            }
-            _ => Ok(()),
-        }
+        let differences = self.differences();
+        ensure!(
+            force || differences.is_empty(),
+            "this standby would not trade as the primary does; --force promotes it anyway:\n  {}",
+            differences.join("\n  ")
+        );
+        Ok(())
     }
 
     fn has_fence_for(&self, id: u64) -> bool {

@@ -1,13 +1,14 @@
 //! One connection between two sites. Both ends exchange their status in the same way, whichever has dialed.
 
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use replication::StandbyLink;
 use status::SiteRole;
 use tracing::warn;
 
+use super::differences::PeerSetup;
 use super::messages::{Message, PeerStatus};
 use super::peers::Peer;
 use super::site::Site;
@@ -28,6 +29,12 @@ pub(super) struct Session<'a> {
     echo: Option<(Duration, Instant)>,
     shortest_round_trip: Duration,
     has_fenced: bool,
+    /// `None` if the other end is too old to send it.
+    pub(super) peer_setup: Option<PeerSetup>,
+}
+
+fn wall_ms() -> i64 {
+    UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as i64
 }
 
 impl<'a> Session<'a> {
@@ -48,6 +55,7 @@ impl<'a> Session<'a> {
             echo: None,
             shortest_round_trip: Duration::MAX,
             has_fenced: false,
+            peer_setup: None,
         }
     }
 
@@ -64,8 +72,11 @@ impl<'a> Session<'a> {
     pub(super) fn queue_status(&mut self) -> Result<()> {
         // The time is read first, so that it is never later than the position in the status.
         let now = Instant::now();
-        self.status_sent_at = Some(now);
         let mut status = self.site.own_status();
+        if self.status_sent_at.replace(now).is_none() {
+            status.settings.clone_from(&self.site.config.compared);
+        }
+        status.wall_ms = wall_ms() as u64;
         status.sent_at = (now - self.zero).max(Duration::from_micros(1));
         if let Some((echo, received_at)) = self.echo {
             status.echo = echo;
@@ -94,12 +105,25 @@ impl<'a> Session<'a> {
             let round_trip = (now - self.zero).saturating_sub(status.echo + status.echo_held);
             self.shortest_round_trip = self.shortest_round_trip.min(round_trip);
         }
+        self.record_setup(status);
         let peer = Peer { address: self.address.clone(), status: status.clone(), heard_at: now };
         lock(&self.site.peers).update(self.number, peer);
         self.update_split();
         self.site.note_former_primary(&status.epochs);
         if status.epochs.replaces(&self.site.flags().epochs()) {
             self.fence_for(status.epochs.current());
+        }
+    }
+
+    fn record_setup(&mut self, status: &PeerStatus) {
+        if status.wall_ms == 0 {
+            return;
+        }
+        let setup = self.peer_setup.get_or_insert_with(|| PeerSetup::new(status.settings.clone()));
+        if !status.echo.is_zero() {
+            let now_ms = wall_ms();
+            let age_max = self.zero.elapsed().saturating_sub(status.echo + status.echo_held);
+            setup.record_clock(status.wall_ms as i64, now_ms - age_max.as_millis() as i64..=now_ms);
         }
     }
 

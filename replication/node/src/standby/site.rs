@@ -15,6 +15,7 @@ use store::runtime::CursorPosition;
 use store::{CacheReader, CursorKind};
 use tracing::{info, warn};
 
+use super::differences::PeerSetup;
 use super::flags::SiteFlags;
 use super::lag::Lag;
 use super::messages::PeerStatus;
@@ -33,6 +34,8 @@ pub struct StandbyConfig {
     /// `HOST:PORT` of the primary's nodes.
     pub of: Vec<String>,
     pub lag_max: Duration,
+    /// The settings and flags that both sites must share, by name. Those with their default value are left out.
+    pub compared: BTreeMap<String, String>,
 }
 
 /// It holds no lock on the data folder, because a thread that is dialing may outlive the node.
@@ -53,8 +56,10 @@ pub struct Site {
     pub(super) progress: Mutex<Progress>,
     /// Locked during a promotion.
     pub(super) promotion: Mutex<PromotionProgress>,
-    /// How this node's configuration differs from the log's, with the next step.
-    pub(super) configuration_problem: Mutex<Option<String>>,
+    /// How this node's configuration differs from the log's, each with the next step.
+    differences_from_log: Mutex<Vec<String>>,
+    /// The same for the settings and the clock that the primary has last reported.
+    differences_from_primary: Mutex<Vec<String>>,
     /// The id in `DIR/standby`; 0 if the folder never was a standby.
     id_at_start: u64,
     /// The epoch whose former primary is known to be fenced; 0 if there is none.
@@ -105,7 +110,8 @@ impl Site {
         Site {
             config: config.clone(),
             data,
-            configuration_problem: Mutex::default(),
+            differences_from_log: Mutex::default(),
+            differences_from_primary: Mutex::default(),
             id_at_start: role.map_or(0, |role| role.id),
             fenced_for: AtomicU64::new(
                 role.filter(|role| role.has_fenced_former).map_or(0, |role| role.id),
@@ -192,13 +198,20 @@ impl Site {
         (self.is_disk_usable)()
     }
 
-    /// Sets how this node's configuration differs from the log's. A standby with a difference needs `--force`.
-    pub fn set_configuration_problem(&self, problem: Option<String>) {
-        let mut current = lock(&self.configuration_problem);
-        if let Some(text) = problem.as_ref().filter(|_| *current != problem) {
-            warn!("{text}");
-        }
-        *current = problem;
+    pub fn set_differences_from_log(&self, differences: Vec<String>) {
+        log_and_store(differences, &self.differences_from_log);
+    }
+
+    pub(super) fn compare_with(&self, primary: &PeerSetup) {
+        let differences = primary.differences_from(&self.config.compared);
+        log_and_store(differences, &self.differences_from_primary);
+    }
+
+    /// A standby with a difference needs `--force`.
+    pub(super) fn differences(&self) -> Vec<String> {
+        let mut differences = lock(&self.differences_from_primary).clone();
+        differences.extend_from_slice(&lock(&self.differences_from_log));
+        differences
     }
 
     /// Gives this standby a new id. A copy of its folder has the old one, and would take a promotion with that id for
@@ -296,7 +309,7 @@ impl Site {
             standbys,
             is_split: self.flags().is_split.load(Ordering::Relaxed),
             link_problems: self.link_problems(),
-            configuration_problem: lock(&self.configuration_problem).clone(),
+            differences: self.differences(),
         }
     }
 
@@ -329,7 +342,16 @@ impl Site {
             lag: own.lag,
             hash: *lock(&flags.hash),
             epochs: flags.epochs(),
+            listen_port: self.config.listen.map_or(0, |address| address.port().into()),
             ..PeerStatus::default()
         }
     }
+}
+
+fn log_and_store(differences: Vec<String>, stored: &Mutex<Vec<String>>) {
+    let mut stored = lock(stored);
+    for new in differences.iter().filter(|difference| !stored.contains(difference)) {
+        warn!("{new}");
+    }
+    *stored = differences;
 }

@@ -120,6 +120,7 @@
         standbys: { type: array, description: "On a standby, only itself", items: { $ref: "#/components/schemas/Standby" } }
         promotion: { $ref: "#/components/schemas/Promotion" }
         nextStep: { type: string, description: Only on a site that takes no new orders }
+        differences: { type: array, description: The problems that only a forced promotion ignores, items: { type: string } }
         problems: { type: array, items: { type: string } }
     Standby:
       type: object
