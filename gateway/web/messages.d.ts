@@ -192,6 +192,7 @@ interface Standby {
 
 interface Site {
   role: 'primary' | 'standby' | 'fenced';
+  takeover?: 'requested' | 'unfinished' | 'finished';
   lagMaxMs: number;
   isSplit: boolean;
   standbys: Standby[];

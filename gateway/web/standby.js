@@ -12,10 +12,11 @@ const duration = (ms) => (ms < 10_000 ? `${grouped(ms)} ms` : `${grouped(Math.ro
 /** The text above every view; empty on a primary that trades. */
 export function siteNotice() {
   const site = S.state?.site;
+  if (site?.takeover === 'unfinished') return 'A switchover is unfinished, so nobody trades. Promote the standby again.';
   if (site?.role === 'standby') {
     return `This is a standby, ${duration(site.standbys[0]?.lagMs ?? 0)} behind its primary. It takes no orders.`;
   }
-  if (site?.role === 'fenced') return 'This exchange is fenced, because another site has taken over.';
+  if (site?.role === 'fenced') return 'This exchange is fenced, so that another site can take over.';
   return site?.isSplit ? 'Another site was promoted too. New orders are rejected until one is stopped.' : '';
 }
 

@@ -89,7 +89,7 @@ groups:
       - alert: OutcryFenced
         expr: outcry_site_fenced == 1
         annotations:
-          summary: "{{ $labels.instance }}: another site has taken over; stop this one and run `outcry standby rejoin`"
+          summary: "{{ $labels.instance }}: this site is fenced; `outcry standby status` says whether another has taken over"
       - alert: OutcrySitesSplit
         expr: outcry_site_split == 1
         annotations:

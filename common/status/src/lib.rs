@@ -8,5 +8,5 @@ mod times;
 
 pub use cluster::{ClusterState, MemberHealth, MemberReport, MemberState};
 pub use publishers::{FanoutState, ItchState};
-pub use site::{FollowState, Promotion, SiteRole, SiteState, StandbyState};
+pub use site::{FollowState, Promotion, SiteRole, SiteState, StandbyState, Takeover};
 pub use times::CommandTimes;

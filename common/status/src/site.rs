@@ -62,6 +62,30 @@ pub struct StandbyState {
     pub behind_commands: u64,
 }
 
+/// What a standby or a fenced site knows about a takeover.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum Takeover {
+    #[default]
+    Unknown,
+    /// This standby has asked for the fence, and has no response.
+    Requested,
+    /// The primary is fenced, and its successor is still a standby.
+    Unfinished,
+    /// The successor is the primary. `address` is its `standby.listen`, if it has one.
+    Finished { address: Option<String> },
+}
+
+impl Takeover {
+    pub const fn as_str(&self) -> &'static str {
+        match self {
+            Takeover::Unknown => "unknown",
+            Takeover::Requested => "requested",
+            Takeover::Unfinished => "unfinished",
+            Takeover::Finished { .. } => "finished",
+        }
+    }
+}
+
 /// The start of an epoch.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Promotion {
@@ -83,6 +107,7 @@ pub struct SiteState {
     pub sequence: u64,
     /// The newest promotion in the log.
     pub promotion: Option<Promotion>,
+    pub takeover: Takeover,
     pub lag_max: Duration,
     /// `Some` on a standby.
     pub own: Option<StandbyState>,
@@ -99,19 +124,34 @@ pub struct SiteState {
 impl SiteState {
     /// The reason why this site takes no new orders, with the next step.
     pub fn not_ready_reason(&self) -> Option<&'static str> {
-        match self.role {
-            SiteRole::Standby => {
-                Some("standby: it serves reads, and `outcry standby promote` makes it the primary")
+        Some(match (self.role, &self.takeover) {
+            (SiteRole::Standby, Takeover::Requested) => {
+                "standby: it has asked the primary to stop trading, and has no response, so perhaps nobody trades. \
+                 Repeat `outcry standby promote` here"
             }
-            SiteRole::Fenced => Some(
-                "fenced: another site has taken over. Stop this one, and run `outcry standby rejoin`",
-            ),
-            SiteRole::Primary if self.is_split => Some(
+            (SiteRole::Standby, Takeover::Unfinished) => {
+                "standby: the primary is fenced for it, so nobody trades. Repeat `outcry standby promote` here"
+            }
+            (SiteRole::Standby, _) => {
+                "standby: it serves reads, and `outcry standby promote` makes it the primary"
+            }
+            (SiteRole::Fenced, Takeover::Finished { .. }) => {
+                "fenced: another site has taken over. Stop this one, and run `outcry standby rejoin`"
+            }
+            (SiteRole::Fenced, Takeover::Unfinished) => {
+                "fenced: its successor is still a standby, so nobody trades. Repeat `outcry standby promote` there"
+            }
+            (SiteRole::Fenced, _) => {
+                "fenced: it has no contact with its successor. If that is still a standby, nobody trades: repeat the \
+                 promotion there. If it is the primary, stop this site and rejoin it. If it is lost, promote this \
+                 one with --force"
+            }
+            (SiteRole::Primary, _) if self.is_split => {
                 "split: another site was promoted too, so new orders get -1008. Stop the one that you \
-                 give up, and run `outcry standby rejoin` there",
-            ),
-            SiteRole::Primary => None,
-        }
+                 give up, and run `outcry standby rejoin` there"
+            }
+            (SiteRole::Primary, _) => return None,
+        })
     }
 
     /// The standby itself, or the standbys of a primary.

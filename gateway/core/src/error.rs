@@ -214,7 +214,7 @@ impl ApiError {
     pub fn fenced() -> ApiError {
         ApiError::new(
             -1008,
-            "This exchange is fenced, because another site has taken over: connect to that.",
+            "This exchange is fenced, because another site has taken over or is about to: connect to that.",
         )
     }
 

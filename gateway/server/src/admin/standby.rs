@@ -8,7 +8,7 @@ use gateway_core::state::Host;
 use gateway_core::state::host::SiteControl;
 use protocol::Stamp;
 use serde::Deserialize;
-use status::{Promotion, SiteState, StandbyState};
+use status::{Promotion, SiteState, StandbyState, Takeover};
 
 use super::request::{Admin, AdminResult, object, rejection};
 
@@ -55,6 +55,12 @@ pub(crate) fn write_site(state: &SiteState, json: &mut Json) {
     });
     if let Some(promotion) = &state.promotion {
         json.object_field("promotion", |json| write_promotion(promotion, json));
+    }
+    if state.takeover != Takeover::Unknown {
+        json.text_field("takeover", state.takeover.as_str());
+    }
+    if let Takeover::Finished { address: Some(address) } = &state.takeover {
+        json.text_field("successorAddress", address);
     }
     if let Some(reason) = state.not_ready_reason() {
         json.text_field("nextStep", reason);

@@ -13,6 +13,7 @@ use store::CursorKind;
 use tracing::{info, warn};
 
 use super::messages::{Comparison, Message, PeerStatus};
+use super::peers::is_fenced_for;
 use super::role_file::RoleFile;
 use super::session::Session;
 use super::site::{LinkProblem, Site};
@@ -28,6 +29,8 @@ pub(super) const SILENCE_MAX: Duration = Duration::from_secs(2);
 const SNAPSHOT_SILENCE_MAX: Duration = Duration::from_secs(60);
 /// The pause after a comparison that did not lead to frames.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// A primary that still trades this long after a request for its fence has not received it.
+const FENCE_DELAY_MAX: Duration = Duration::from_secs(2);
 const HASH_INTERVAL: Duration = Duration::from_secs(5);
 /// With more frames waiting for the log, the link is not read.
 const INBOX_BYTES_MAX: usize = 8 << 20;
@@ -79,6 +82,7 @@ impl Follower<'_> {
                 && matches!(self.step, Step::Following)
                 && self.site.wants_fence.load(Ordering::Acquire)
             {
+                lock(&self.site.progress).fence_requested_at = Some(Instant::now());
                 self.session.queue(&Message::Fence { successor })?;
             }
         }
@@ -147,7 +151,7 @@ impl Follower<'_> {
             "it is a standby too"
         } else if is_replaced {
             "another site has taken over from it"
-        } else if own.fence.is_some() && own.fence == status.epochs.fence {
+        } else if own.fence.is_some() && own.fence == status.epochs.fence && !self.is_successor() {
             "it is fenced: promote its successor, and add that to standby.of on other standbys"
         } else if !status.is_current {
             "it has no leader, or is catching up"
@@ -155,6 +159,12 @@ impl Follower<'_> {
             return None;
         };
         Some(LinkProblem { state: FollowState::Disconnected, text: text.to_owned() })
+    }
+
+    /// Whether this log ends with a fence that names this standby.
+    fn is_successor(&self) -> bool {
+        let flags = self.site.flags();
+        flags.standby_id().is_some_and(|id| is_fenced_for(&flags.epochs(), id))
     }
 
     /// Makes this link the source of frames, unless another one is.
@@ -306,14 +316,24 @@ impl Follower<'_> {
     }
 
     fn record_heartbeat(&self, status: &PeerStatus) {
-        let represents_primary = self.represents_primary(status);
+        let Some(sent_at) = self.session.time_of(status) else { return };
+        if !self.represents_primary(status) {
+            return;
+        }
+        let (position, sequence) = if status.is_trading() {
+            (status.position, status.sequence)
+        } else if self.is_successor() {
+            // Nothing is acknowledged after the fence.
+            let own = self.site.cursor(CursorKind::Applied);
+            (own.position, own.sequence)
+        } else {
+            return;
+        };
         let mut progress = lock(&self.site.progress);
-        let is_following = matches!(progress.source, Some((_, FollowState::Following)));
-        if is_following && status.is_trading() && represents_primary {
-            progress.primary_sequence = status.sequence;
-            if let Some(sent_at) = self.session.time_of(status) {
-                progress.lag.add_heartbeat(sent_at, status.position);
-            }
+        if matches!(progress.source, Some((_, FollowState::Following))) {
+            progress.primary_sequence = sequence;
+            progress.lag.add_heartbeat(sent_at, position);
+            progress.fence_requested_at.take_if(|at| sent_at > *at + FENCE_DELAY_MAX);
         }
     }
 

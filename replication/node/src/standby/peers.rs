@@ -1,10 +1,11 @@
 //! The last status of each peer on a standby link. It is used to list standbys and to detect a split.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use protocol::epoch::Epochs;
-use status::{FollowState, StandbyState};
+use status::{FollowState, StandbyState, Takeover};
 
 use super::messages::PeerStatus;
 
@@ -17,6 +18,15 @@ pub(super) struct Peer {
     pub(super) address: String,
     pub(super) status: PeerStatus,
     pub(super) heard_at: Instant,
+}
+
+impl Peer {
+    /// Where it listens for standbys. An accepted link knows only its IP address, and a dialed one knows all.
+    fn listen_address(&self) -> Option<String> {
+        let Ok(ip) = self.address.parse() else { return Some(self.address.clone()) };
+        let port = u16::try_from(self.status.listen_port).ok().filter(|port| *port != 0)?;
+        Some(SocketAddr::new(ip, port).to_string())
+    }
 }
 
 #[derive(Debug, Default)]
@@ -63,6 +73,20 @@ impl Peers {
         self.statuses().filter(|status| status.is_trading())
     }
 
+    /// What the peers show about the successor of a fenced site with these epochs.
+    pub(super) fn takeover_from(&self, own: &Epochs) -> Takeover {
+        let later = || self.connected.values().filter(|peer| peer.status.epochs.replaces(own));
+        if later().next().is_some() {
+            let mut primaries = later().filter(|peer| peer.status.is_trading());
+            return Takeover::Finished { address: primaries.find_map(Peer::listen_address) };
+        }
+        if self.statuses().any(|status| is_fenced_for(own, status.standby_id)) {
+            Takeover::Unfinished
+        } else {
+            Takeover::Unknown
+        }
+    }
+
     /// Whether two of the peers trade, and neither has taken over from the other.
     pub(super) fn are_split(&self) -> bool {
         self.trading().any(|one| self.trading().any(|other| conflict(&one.epochs, &other.epochs)))
@@ -92,6 +116,10 @@ impl Peers {
         };
         self.standbys.values().filter(is_current).map(state_of).collect()
     }
+}
+
+pub(super) fn is_fenced_for(epochs: &Epochs, successor: u64) -> bool {
+    epochs.fence.is_some_and(|fence| fence.successor == successor)
 }
 
 fn conflict(one: &Epochs, other: &Epochs) -> bool {

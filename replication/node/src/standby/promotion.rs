@@ -9,11 +9,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use protocol::epoch::PromotionCause;
 use protocol::rules::RULES_EPOCHS;
-use status::{FollowState, Promotion};
+use status::{FollowState, Promotion, SiteRole, Takeover};
 use tracing::warn;
 
 use super::flags::Request;
 use super::messages::PeerStatus;
+use super::peers::is_fenced_for;
 use super::role_file::RoleFile;
 use super::site::{PromotionProgress, Site};
 use crate::cluster::status::lock;
@@ -59,12 +60,11 @@ impl Site {
             wait_until(CONNECT_TIMEOUT, || self.has_fence_for(id) || self.source().is_some());
         }
         self.check_can_trade(force)?;
-        let is_begun = self.has_fence_for(id)
-            || self
-                .source()
-                .and_then(|source| source.epochs.fence)
-                .is_some_and(|fence| fence.successor == id);
-        if !is_begun && !progress.has_own_id {
+        // An unreachable primary may be fenced for the current id, which a later attempt then needs.
+        if !force && !self.has_fence_for(id) {
+            self.check_source(id, force)?;
+        }
+        if self.takeover() != Takeover::Unfinished && !progress.has_own_id {
             id = self.renew_id()?;
             progress.has_own_id = true;
         }
@@ -106,7 +106,26 @@ impl Site {
     }
 
     fn has_fence_for(&self, id: u64) -> bool {
-        self.flags().epochs().fence.is_some_and(|fence| fence.successor == id)
+        is_fenced_for(&self.flags().epochs(), id)
+    }
+
+    pub(super) fn takeover(&self) -> Takeover {
+        let own = self.flags().epochs();
+        if self.flags().role() == SiteRole::Fenced {
+            return lock(&self.peers).takeover_from(&own);
+        }
+        let Some(id) = self.flags().standby_id().filter(|id| !own.contains(*id)) else {
+            return Takeover::Unknown;
+        };
+        let is_announced =
+            lock(&self.peers).statuses().any(|status| is_fenced_for(&status.epochs, id));
+        if is_announced || is_fenced_for(&own, id) {
+            Takeover::Unfinished
+        } else if lock(&self.progress).fence_requested_at.is_some() {
+            Takeover::Requested
+        } else {
+            Takeover::Unknown
+        }
     }
 
     /// Returns when this standby has executed a fence that names it as the successor.

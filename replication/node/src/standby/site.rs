@@ -87,6 +87,8 @@ pub(super) struct Progress {
     pub(super) lag: Lag,
     /// The primary's last command, as far as is known.
     pub(super) primary_sequence: u64,
+    /// When it last asked for a fence, until the primary is seen to trade on.
+    pub(super) fence_requested_at: Option<Instant>,
     /// By address.
     pub(super) problems: BTreeMap<String, LinkProblem>,
 }
@@ -304,6 +306,7 @@ impl Site {
             role,
             sequence,
             promotion: self.last_promotion(),
+            takeover: self.takeover(),
             lag_max: self.config.lag_max,
             own: self.own_state(),
             standbys,

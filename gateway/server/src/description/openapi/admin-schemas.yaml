@@ -119,6 +119,8 @@
         isSplit: { type: boolean }
         standbys: { type: array, description: "On a standby, only itself", items: { $ref: "#/components/schemas/Standby" } }
         promotion: { $ref: "#/components/schemas/Promotion" }
+        takeover: { enum: [requested, unfinished, finished], description: "On a standby or a fenced site, if it knows" }
+        successorAddress: { type: string, description: Where the site that has taken over listens for standbys }
         nextStep: { type: string, description: Only on a site that takes no new orders }
         differences: { type: array, description: The problems that only a forced promotion ignores, items: { type: string } }
         problems: { type: array, items: { type: string } }
