@@ -202,6 +202,21 @@ fn fill(
         let history = history.iter().filter(|(facts, _)| is_wanted(facts)).map(|(_, files)| files);
         copy_history_files(history, &data_dir.views, identity)?;
     }
+    write_durable(&data_dir, identity, &commands, &events)?;
+    panics::copy(data, into)?;
+    if part.has_key {
+        copy_key(data, into)?;
+    }
+    file.write(storage.as_ref(), into)?;
+    Ok(last)
+}
+
+fn write_durable(
+    data_dir: &DataDir,
+    identity: Identity,
+    commands: &Tail,
+    events: &Tail,
+) -> Result<()> {
     let durable = DurableFacts {
         identity,
         boot_id: platform::boot_id(),
@@ -210,13 +225,47 @@ fn fill(
         events_position: events.position,
         ..DurableFacts::default()
     };
-    Durable::create(storage.as_ref(), &data_dir.durable, &durable)?;
-    panics::copy(data, into)?;
-    if part.has_key {
-        copy_key(data, into)?;
+    Durable::create(&Disk, &data_dir.durable, &durable)?;
+    Ok(())
+}
+
+/// Creates a data folder with only what cannot be made again: the commands, and the snapshot that they continue.
+/// `check_space` gets its size first.
+pub(crate) fn copy_commands(
+    from: &Folder,
+    data: &Path,
+    into: &Path,
+    check_space: impl FnOnce(u64) -> Result<()>,
+) -> Result<()> {
+    let _retention = Lock::pause_retention(&from.data_dir.log)?;
+    let [start, _] = begin(from, 0)?;
+    let end = from.commands_end()?;
+    let facts = from.beginning()?.facts;
+    let mut snapshots = Vec::new();
+    let mut events = Tail::default();
+    if start.position > 0 {
+        snapshots.push(from.snapshots.read(facts.sequence)?);
+        events = facts.events_tail();
     }
-    file.write(storage.as_ref(), into)?;
-    Ok(last)
+    // The last segment takes its full size.
+    let segment_bytes = from.segments(LogKind::Commands)?.map(|header| header.segment_bytes).max();
+    let log_bytes = end - start.position;
+    let snapshot_bytes: usize = snapshots.iter().map(|(_, state)| state.len()).sum();
+    check_space(log_bytes + log_bytes.min(segment_bytes.unwrap_or(0)) + snapshot_bytes as u64)?;
+
+    let new = StagingFolder::begin(into)?;
+    let identity = from.node.identity;
+    let file = NodeFile { memory_log: None, in_cluster: false, ..from.node.clone() };
+    let data_dir = DataDir::of(&new.0, &file);
+    let commands =
+        copy_log(from, LogKind::Commands, (start, end), u64::MAX, &data_dir.log, identity)?;
+    let empty_bytes = 2 * SEGMENT_HEADER_LENGTH as u64;
+    create_log(&data_dir.log, (LogKind::Events, identity), empty_bytes, events)?.sync()?;
+    copy_snapshots(&snapshots, &Disk::shared(), &data_dir.snapshots, identity, &|_| true)?;
+    write_durable(&data_dir, identity, &commands, &events)?;
+    copy_key(data, &new.0)?;
+    file.write(&Disk, &new.0)?;
+    new.finish(into)
 }
 
 /// Returns the end of the copy.

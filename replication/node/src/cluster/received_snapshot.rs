@@ -141,6 +141,11 @@ impl<'a> ReceivedSnapshot<'a> {
     }
 }
 
+/// The position from which the command log continues an exported snapshot.
+pub(crate) fn commands_position(bytes: &[u8]) -> Result<u64> {
+    Ok(ReceivedSnapshot::read(bytes, Path::new(NAME))?.facts.commands_position)
+}
+
 /// Whether the sender has left out history files, because they are damaged there.
 pub(crate) fn lacks_history_files(bytes: &[u8]) -> bool {
     let Ok(received) = ReceivedSnapshot::read(bytes, Path::new(NAME)) else { return false };

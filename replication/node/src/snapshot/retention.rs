@@ -16,7 +16,7 @@ use tracing::warn;
 
 use super::archive::Archive;
 use super::files::SnapshotFiles;
-use crate::cluster::status::ClusterStatus;
+use crate::cluster::status::{ClusterStatus, lock};
 use crate::options::NodeOptions;
 use crate::shared::Shared;
 
@@ -121,6 +121,8 @@ impl Retention {
         let ((segments, mut bytes), (commands, events)) = (self.segments()?, self.read_by_all());
         let waits_for_nodes = !is_full && bytes / ABSENT_FACTOR <= self.bytes_max;
         let nodes = self.cluster_status.as_ref().filter(|_| waits_for_nodes);
+        let held = self.held_for_standbys().filter(|_| !is_full);
+        let commands = commands.min(held.unwrap_or(u64::MAX));
         let is_surplus = |it: &ClosedSegment| {
             let is_read = match it.kind {
                 LogKind::Commands => {
@@ -134,6 +136,13 @@ impl Retention {
             is_above_limit && is_read && Some(it.end.last_begun()) <= oldest_kept
         };
         Ok(segments.into_iter().take_while(is_surplus).collect())
+    }
+
+    fn held_for_standbys(&self) -> Option<u64> {
+        let shared = &self.files.shared;
+        let end = shared.cursors.position(CursorKind::Applied);
+        lock(&shared.flags.site.retention_holds)
+            .lowest(end.saturating_sub(self.reader_behind_bytes_max))
     }
 
     /// How far both logs were read by all reports, whether they run or not, and by the readers that are waited for.

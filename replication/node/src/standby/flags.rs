@@ -13,6 +13,7 @@ use replication::{NodeId, ProposeError, Replication};
 use status::SiteRole;
 
 use super::messages::LogPoint;
+use super::retention_holds::RetentionHolds;
 use crate::cluster::status::lock;
 
 /// A request may be lost on its way to the leader, so its sender repeats it. It is proposed at most this often.
@@ -31,6 +32,7 @@ pub(crate) struct SiteFlags {
     /// A command, and the hash of all events up to it.
     pub(super) hash: Mutex<(u64, u64)>,
     pub(super) inbox: Mutex<Inbox>,
+    pub(crate) retention_holds: Mutex<RetentionHolds>,
     has_work: AtomicBool,
 }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Result, bail, ensure};
 use bus::{Fingerprint, LogMatch};
 use protocol::epoch::Epochs;
 use status::FollowState;
@@ -17,10 +17,8 @@ use super::peers::is_fenced_for;
 use super::role_file::RoleFile;
 use super::session::Session;
 use super::site::{LinkProblem, Site};
-use crate::cluster::received_snapshot;
+use super::snapshot_fetch::SnapshotFetch;
 use crate::cluster::status::lock;
-use crate::copy::{CopyRange, copy};
-use crate::offline::Folder;
 
 const STATUS_INTERVAL: Duration = Duration::from_millis(50);
 /// After this long without a heartbeat, the standby turns to another node.
@@ -40,17 +38,18 @@ const OTHER_LOG: &str = "it has another log, as after a restore. This standby ke
 const OTHER_EVENTS: &str = "the same commands gave it other events: this is a bug. Keep both data folders, \
                             and compare them with `outcry diff`";
 
-enum Step {
+enum Step<'a> {
     Idle { retry_at: Instant },
     Comparing,
     Following,
-    Fetching(Vec<u8>),
+    Fetching(SnapshotFetch<'a>),
 }
 
 struct Follower<'a> {
     session: Session<'a>,
     site: &'a Site,
-    step: Step,
+    step: Step<'a>,
+    has_let_others_try: bool,
     /// The primary's hash that is to be compared next, and when the last one was.
     hash: Option<Fingerprint>,
     hash_checked_at: Instant,
@@ -65,6 +64,7 @@ pub(super) fn follow(session: Session<'_>) -> Result<()> {
         session,
         site,
         step,
+        has_let_others_try: false,
         hash: None,
         hash_checked_at: Instant::now(),
         peer_epochs: Epochs::default(),
@@ -74,7 +74,7 @@ pub(super) fn follow(session: Session<'_>) -> Result<()> {
     }
 }
 
-impl Follower<'_> {
+impl<'a> Follower<'a> {
     fn poll(&mut self) -> Result<()> {
         if self.session.until_status(STATUS_INTERVAL).is_zero() {
             self.session.queue_status()?;
@@ -93,7 +93,10 @@ impl Follower<'_> {
             Some(Message::Compared(comparison)) => self.handle_comparison(comparison),
             Some(Message::Frames(frames)) => self.handle_frames(&frames),
             Some(Message::SnapshotPart { total_bytes, bytes }) => {
-                self.handle_part(total_bytes, &bytes)
+                let Step::Fetching(fetch) = &mut self.step else {
+                    bail!("it has sent a snapshot without a request");
+                };
+                fetch.add_part(&self.session.address, total_bytes, &bytes)
             }
             Some(_) => bail!("it has sent a message that only a standby sends"),
         }
@@ -174,6 +177,9 @@ impl Follower<'_> {
             progress.problems.remove(&self.session.address);
             return Ok(());
         }
+        if !progress.fetch_pause.is_over() {
+            return Ok(());
+        }
         let inbox = lock(&self.site.flags().inbox);
         // The end of the log is known once the frames of the last source are in it.
         if inbox.is_closed || !inbox.frames.is_empty() {
@@ -193,15 +199,15 @@ impl Follower<'_> {
                 self.store_divergence(false)?;
                 self.become_source(Step::Following, FollowState::Following);
             }
+            Comparison::Removed => self.fetch_snapshot(false)?,
             Comparison::Missing if !has_diverged && !self.is_past_a_promotion() => {
-                info!(
-                    "{} no longer has the next command: a snapshot is fetched",
-                    self.session.address
-                );
-                self.keep_log()?;
-                self.session.silence_max = SNAPSHOT_SILENCE_MAX;
-                self.become_source(Step::Fetching(Vec::new()), FollowState::FetchingSnapshot);
-                self.session.queue(&Message::FetchSnapshot)?;
+                // Another node of the cluster may still have the command, or remember that it has sent this log.
+                if self.site.config.of.len() > 1 && !self.has_let_others_try {
+                    self.has_let_others_try = true;
+                    self.give_up(FollowState::Disconnected, "it no longer has the next command");
+                } else {
+                    self.fetch_snapshot(true)?;
+                }
             }
             Comparison::Other | Comparison::Missing => {
                 self.store_divergence(true)?;
@@ -214,24 +220,15 @@ impl Follower<'_> {
         Ok(())
     }
 
-    /// Copies the log that a snapshot will replace. The primary can no longer compare it with its own, and lacks its
-    /// newest commands if it was restored meanwhile.
-    fn keep_log(&self) -> Result<()> {
-        let data = &self.site.data;
-        let last = lock(&self.site.flags().inbox).end.sequence;
-        let kept = data.join(format!("before-snapshot-{last}"));
-        if last == 0 || kept.exists() {
-            return Ok(());
+    fn fetch_snapshot(&mut self, keeps_commands: bool) -> Result<()> {
+        info!("{} no longer has the next command: a snapshot is fetched", self.session.address);
+        let fetch = SnapshotFetch::new(self.site);
+        if keeps_commands {
+            fetch.keep_commands()?;
         }
-        let copied = Folder::open(data).and_then(|folder| {
-            copy(&folder, data, CopyRange::up_to(last), &kept, self.site.exchange)
-        });
-        copied.context("the log is not replaced by a snapshot, because it cannot be kept")?;
-        warn!(
-            "{} has this standby's old log. Delete it, unless the primary was restored from a backup meanwhile",
-            kept.display()
-        );
-        Ok(())
+        self.session.silence_max = SNAPSHOT_SILENCE_MAX;
+        self.become_source(Step::Fetching(fetch), FollowState::FetchingSnapshot);
+        self.session.queue(&Message::FetchSnapshot)
     }
 
     /// Whether this log goes on where the peer's has a promotion. The later commands are then only here.
@@ -241,7 +238,7 @@ impl Follower<'_> {
         promoted.is_some_and(|promoted| promoted.sequence.0 <= last)
     }
 
-    fn become_source(&mut self, step: Step, state: FollowState) {
+    fn become_source(&mut self, step: Step<'a>, state: FollowState) {
         self.step = step;
         self.site.set_problem(&self.session.address, None);
         lock(&self.site.progress).source = Some((self.session.number, state));
@@ -278,31 +275,6 @@ impl Follower<'_> {
         flags.announce_work();
         drop(inbox);
         self.site.waker.wake();
-        Ok(())
-    }
-
-    fn handle_part(&mut self, total_bytes: u64, part: &[u8]) -> Result<()> {
-        let Step::Fetching(bytes) = &mut self.step else {
-            bail!("it has sent a snapshot without a request");
-        };
-        let tenths = |bytes: &[u8]| bytes.len() as u64 * 10 / total_bytes.max(1);
-        let before = tenths(bytes);
-        bytes.extend_from_slice(part);
-        if tenths(bytes) > before {
-            info!("a snapshot of {}: {} %", self.session.address, tenths(bytes) * 10);
-        }
-        if (bytes.len() as u64) < total_bytes {
-            return Ok(());
-        }
-        // The lock keeps a promotion out, whose log the next start would replace with this snapshot.
-        let mut inbox = lock(&self.site.flags().inbox);
-        ensure!(!inbox.is_closed, "this node no longer follows");
-        let storage = self.site.readers.storage.as_ref();
-        let is_newer =
-            received_snapshot::save(storage, &self.site.data, bytes, inbox.end.index + 2)?;
-        ensure!(is_newer, "its snapshot is older than this standby's log");
-        inbox.is_closed = true;
-        self.site.has_new_snapshot.store(true, Ordering::Release);
         Ok(())
     }
 

@@ -57,6 +57,8 @@ pub(super) enum Comparison {
     Other,
     /// Retention has removed that part.
     Missing,
+    /// The same, but this node remembers that it has sent that point. It is encoded as `Missing` and a further 1.
+    Removed,
     /// This node has not got that far yet.
     Ahead,
 }
@@ -190,6 +192,9 @@ impl Message {
             Message::Status(status) => (STATUS, status.numbers(), &status.settings_bytes()),
             Message::Compare(point) => (COMPARE, of_point(point), &[]),
             Message::Follow(point) => (FOLLOW, of_point(point), &[]),
+            Message::Compared(Comparison::Removed) => {
+                (COMPARED, vec![index_of(&COMPARISONS, &Comparison::Missing), 1], &[])
+            }
             Message::Compared(result) => (COMPARED, vec![index_of(&COMPARISONS, result)], &[]),
             Message::Frames(frames) => (FRAMES, Vec::new(), frames),
             Message::Fence { successor } => (FENCE, vec![*successor], &[]),
@@ -211,7 +216,10 @@ impl Message {
             STATUS => Message::Status(Box::new(PeerStatus::read(&mut numbers)?)),
             COMPARE => Message::Compare(numbers.point()?),
             FOLLOW => Message::Follow(numbers.point()?),
-            COMPARED => Message::Compared(numbers.one_of(&COMPARISONS)?),
+            COMPARED => match (numbers.one_of(&COMPARISONS)?, numbers.next()) {
+                (Comparison::Missing, Some(1)) => Message::Compared(Comparison::Removed),
+                (comparison, _) => Message::Compared(comparison),
+            },
             FRAMES => Message::Frames(rest.to_vec()),
             FENCE => Message::Fence { successor: numbers.next()? },
             FETCH_SNAPSHOT => Message::FetchSnapshot,
@@ -315,6 +323,7 @@ mod tests {
             Message::Compare(point),
             Message::Follow(point),
             Message::Compared(Comparison::Missing),
+            Message::Compared(Comparison::Removed),
             Message::Frames(vec![1, 2, 3]),
             Message::Fence { successor: 7 },
             Message::FetchSnapshot,

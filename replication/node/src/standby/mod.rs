@@ -6,8 +6,8 @@
 //! | `role_file`, `folder` | the file that marks a standby, and the check before a start |
 //! | `flags` | state shared between the stages and the link threads |
 //! | `links`, `session`, `messages`, `peers` | the threads, one connection, its messages, and the status of each peer |
-//! | `sender` | on the primary: sends frames and snapshots |
-//! | `follower`, `lag` | on the standby: receives them, and measures the lag |
+//! | `sender`, `sent_points`, `retention_holds` | on the primary: sends frames and snapshots, remembers how far, and keeps the log after a snapshot |
+//! | `follower`, `snapshot_fetch`, `lag` | on the standby: receives them, and measures the lag |
 //! | `differences` | on the standby: compares settings and clocks |
 //! | `site` | the node's status, and the shared state of the link threads |
 //! | `promotion`, `rejoin` | the operator's commands |
@@ -24,7 +24,10 @@ mod peers;
 mod promotion;
 pub(crate) mod reboots;
 pub(crate) mod rejoin;
+mod retention_holds;
 pub(crate) mod role_file;
 mod sender;
+mod sent_points;
 mod session;
 pub(crate) mod site;
+mod snapshot_fetch;

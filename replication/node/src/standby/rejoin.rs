@@ -299,7 +299,7 @@ fn search(folder: &Folder, primary: &mut Primary) -> Result<Option<LogPoint>> {
                 common = Some(point);
                 low = middle + 1;
             }
-            Comparison::Missing => low = middle + 1,
+            Comparison::Missing | Comparison::Removed => low = middle + 1,
             Comparison::Other | Comparison::Ahead => high = middle,
         }
     }

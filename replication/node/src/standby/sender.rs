@@ -1,5 +1,5 @@
 //! The end of a link that a node has accepted: it sends committed frames, or a snapshot. It reads the log like any
-//! other reader, and neither the stages nor retention wait for it.
+//! other reader, and the stages never wait for it.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -12,8 +12,11 @@ use store::{CursorKind, Error, Reader};
 use tracing::info;
 
 use super::messages::{Comparison, LogPoint, Message};
+use super::sent_points::{SentPoints, was_sent};
 use super::session::Session;
 use super::site::Site;
+use crate::cluster::received_snapshot;
+use crate::cluster::status::lock;
 
 /// Frames are collected for this long, which bounds the primary's work for each of them.
 const BATCH_INTERVAL: Duration = Duration::from_millis(20);
@@ -21,7 +24,7 @@ const BATCH_BYTES: usize = 256 << 10;
 
 enum Sending {
     Nothing,
-    Frames(Box<Reader>),
+    Frames(Box<Reader>, SentPoints),
     Snapshot { bytes: Vec<u8>, sent: usize },
 }
 
@@ -31,12 +34,13 @@ pub(super) fn serve(mut session: Session<'_>) -> Result<()> {
     let mut sending = Sending::Nothing;
     let mut has_backlog = false;
     let mut received_position = 0;
+    let mut standby = 0;
     loop {
         if has_backlog || session.until_status(BATCH_INTERVAL).is_zero() {
             has_backlog = send_batch(&mut session, &mut sending)?;
         }
         if site.is_finishing() && !has_backlog {
-            let Sending::Frames(reader) = &sending else { return Ok(()) };
+            let Sending::Frames(reader, _) = &sending else { return Ok(()) };
             if received_position >= reader.position() && reader.position() >= sendable_end(site) {
                 return Ok(());
             }
@@ -45,7 +49,11 @@ pub(super) fn serve(mut session: Session<'_>) -> Result<()> {
             if has_backlog { Duration::ZERO } else { session.until_status(BATCH_INTERVAL) };
         match session.receive(timeout)? {
             None => {}
-            Some(Message::Status(status)) => received_position = status.position,
+            Some(Message::Status(status)) => {
+                received_position = status.position;
+                standby = status.standby_id;
+                lock(&site.flags().retention_holds).update(&status);
+            }
             Some(Message::Compare(point)) => {
                 session.queue(&Message::Compared(find(site, point)?.0))?;
             }
@@ -57,13 +65,15 @@ pub(super) fn serve(mut session: Session<'_>) -> Result<()> {
                         "the standby at {} follows from command {}",
                         session.address, point.sequence
                     );
-                    sending = Sending::Frames(Box::new(reader));
+                    let mut sent = SentPoints::open(&site.readers.log, standby);
+                    sent.record(point);
+                    sending = Sending::Frames(Box::new(reader), sent);
                 }
             }
             Some(Message::Fence { successor }) => session.fence_for(successor),
             Some(Message::FetchSnapshot) => {
                 info!("the standby at {} fetches a snapshot", session.address);
-                sending = Sending::Snapshot { bytes: snapshot(site)?, sent: 0 };
+                sending = Sending::Snapshot { bytes: snapshot(site, standby)?, sent: 0 };
             }
             Some(_) => bail!("it has sent a message that only a primary sends"),
         }
@@ -78,7 +88,7 @@ fn send_batch(session: &mut Session<'_>, sending: &mut Sending) -> Result<bool> 
     session.queue_status()?;
     match sending {
         Sending::Nothing => Ok(false),
-        Sending::Frames(reader) => {
+        Sending::Frames(reader, sent) => {
             // The successor continues from the fence, so no standby may get the ticks after it.
             let last_sequence = fence.map_or(u64::MAX, |fence| fence.sequence.0);
             let has_more =
@@ -90,6 +100,7 @@ fn send_batch(session: &mut Session<'_>, sending: &mut Sending) -> Result<bool> 
                 frames.extend_from_slice(frame.payload);
             }
             if !frames.is_empty() {
+                sent.record(LogPoint::of(reader.tail()));
                 session.queue(&Message::Frames(frames))?;
             }
             Ok(has_more(reader))
@@ -129,19 +140,26 @@ fn find(site: &Site, point: LogPoint) -> Result<(Comparison, Option<Reader>)> {
     {
         Ok(reader) if LogPoint::of(reader.tail()) == point => Ok((Comparison::Same, Some(reader))),
         Ok(_) | Err(Error::NotABoundary { .. }) => Ok((Comparison::Other, None)),
+        Err(Error::Vanished { .. }) if was_sent(&site.readers.log, point) => {
+            Ok((Comparison::Removed, None))
+        }
         Err(Error::Vanished { .. }) => Ok((Comparison::Missing, None)),
         Err(error) => Err(error.into()),
     }
 }
 
 /// A snapshot from which the retained log continues.
-fn snapshot(site: &Site) -> Result<Vec<u8>> {
+fn snapshot(site: &Site, standby: u64) -> Result<Vec<u8>> {
     let readers = &site.readers;
     let first = segment::first_tail(readers.storage.as_ref(), &readers.log, LogKind::Commands)?;
+    let holds = &site.flags().retention_holds;
+    lock(holds).hold(standby, first.position);
     let bytes = site.snapshots.state(Some(first.index + 1))?;
     ensure!(
         !bytes.is_empty(),
         "there is no snapshot to send: take one with POST /admin/v1/snapshot"
     );
+    let position = received_snapshot::commands_position(&bytes)?;
+    lock(holds).hold(standby, position);
     Ok(bytes)
 }

@@ -21,6 +21,7 @@ use super::lag::Lag;
 use super::messages::PeerStatus;
 use super::peers::Peers;
 use super::role_file::RoleFile;
+use super::snapshot_fetch::FetchPause;
 use crate::cluster::snapshot_transfer::SnapshotSource;
 use crate::cluster::status::{ClusterStatus, lock};
 use crate::flags::Flags;
@@ -89,6 +90,7 @@ pub(super) struct Progress {
     pub(super) primary_sequence: u64,
     /// When it last asked for a fence, until the primary is seen to trade on.
     pub(super) fence_requested_at: Option<Instant>,
+    pub(super) fetch_pause: FetchPause,
     /// By address.
     pub(super) problems: BTreeMap<String, LinkProblem>,
 }
