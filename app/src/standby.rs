@@ -21,6 +21,7 @@ use crate::arguments::Settings;
 use crate::commands::load_with_names;
 use crate::contact::AdminClient;
 use crate::data_folder::DataFolder;
+use crate::serve::start_flags;
 
 /// A promoted standby writes a snapshot and starts from it, which takes longer with a large state.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(600);
@@ -84,6 +85,22 @@ pub fn status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
     }
     for line in list(&site["problems"]).iter().chain(site.get("nextStep")) {
         writeln!(out, "{}", text(line))?;
+    }
+    write_next_command(&site, settings, out)
+}
+
+/// Prints the command that `nextStep` names, with all its arguments.
+fn write_next_command(site: &Value, settings: &Settings, out: &mut dyn Write) -> Result<()> {
+    if site["role"] == "standby" {
+        let flags = start_flags::words_of(settings).join(" ");
+        writeln!(out, "promote it with: outcry standby promote {flags}")?;
+    } else if let Some(address) = site["successorAddress"].as_str() {
+        let data = load_with_names(settings, None, Names::AlsoOthers)?.local.data_directory;
+        let folder = shell_word(&data.to_string_lossy());
+        let address = shell_word(address);
+        writeln!(out, "rejoin it with: outcry standby rejoin {folder} --of {address}")?;
+    } else if site["takeover"] == "finished" {
+        writeln!(out, "for that, the new primary must run with standby.listen")?;
     }
     Ok(())
 }
@@ -155,12 +172,20 @@ pub fn rejoin(data: &Path, addresses: &[String], out: &mut dyn Write) -> Result<
             writeln!(out, "the old data is in {}", kept.display())?;
         }
     }
-    let of = addresses.join(",");
+    let of = shell_word(&format!("standby.of={}", addresses.join(",")));
     writeln!(
         out,
         "if this site was a cluster, its other nodes must stay stopped until they have rejoined too"
     )?;
-    Ok(writeln!(out, "start it with: outcry serve --data {folder} --set standby.of={of}")?)
+    match start_flags::read(data) {
+        Some(flags) => {
+            writeln!(out, "start it with: outcry serve --data {folder} {flags} --set {of}")?
+        }
+        None => {
+            writeln!(out, "start it as before, but without cluster settings, and add: --set {of}")?
+        }
+    }
+    Ok(())
 }
 
 fn write_summary(path: &Path, out: &mut dyn Write) -> Result<()> {

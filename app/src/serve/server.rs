@@ -98,6 +98,7 @@ impl Server {
         {
             warn!("{error:#}: the next start needs the mirrored venues");
         }
+        standby::save_flags(start);
         // Before the gateway, which takes the request for a promotion.
         let configuration_watch = standby::watch_configuration(start, &pipeline, gateway.as_ref())?;
         let mirrors = mirrors.zip(start.sources.as_ref());

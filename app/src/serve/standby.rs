@@ -7,6 +7,7 @@ use anyhow::{Result, bail, ensure};
 use bus::EventReader;
 use cli_support::Signals;
 use node::NodeOptions;
+use tracing::warn;
 
 use super::gateway_thread::JoinedGateway;
 use super::modes::MarketKind;
@@ -14,6 +15,7 @@ use super::pipeline::Pipeline;
 use super::port::{Port, during};
 use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
+use super::start_flags;
 use crate::logging::banner;
 
 /// The slot of a standby's gateway. No primary uses it, so no command of the log counts as this gateway's.
@@ -93,6 +95,15 @@ pub(super) fn watch_configuration(
         ConfigurationWatch::new(reader, gateway.state.clone(), Arc::clone(&pipeline.sealer));
     watch.poll(start, site)?;
     Ok(Some(watch))
+}
+
+pub(super) fn save_flags(start: &Startup<'_>) {
+    let config = &start.config.local.standby;
+    if (config.listen.is_some() || !config.of.is_empty())
+        && let Err(error) = start_flags::write(start.data(), &start.standby_flags)
+    {
+        warn!("{error:#}");
+    }
 }
 
 pub(super) fn announce(start: &Startup<'_>) {

@@ -18,7 +18,7 @@ use super::generated_venues::GeneratedVenues;
 use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
-use super::{certificate, compared, demo, descriptors, publishing, web_ui};
+use super::{certificate, compared, demo, descriptors, publishing, start_flags, web_ui};
 use crate::commands::load_with_names;
 use crate::feed::generated::expand_source;
 use crate::generated::symbols::{DemoMarket, Pair};
@@ -47,6 +47,8 @@ pub(super) struct Startup<'a> {
     pub(super) is_standby: bool,
     /// Not empty if this start follows a promotion, and leaves the configuration out because it differs from the log.
     pub(super) unapplied_differences: Vec<String>,
+    /// The flags with which this site would start as a standby.
+    pub(super) standby_flags: String,
     /// Where to publish events to other machines.
     pub(super) fanout: Option<fanout::Options>,
     /// The ITCH feed of the current run, and its addresses.
@@ -139,6 +141,7 @@ impl<'a> Startup<'a> {
         Ok(Startup {
             args,
             has_gateway,
+            standby_flags: start_flags::for_standby(args, markets, config.local.cluster.node > 0),
             config,
             demo,
             demo_market,

@@ -131,7 +131,7 @@ impl Setting {
     }
 
     /// Whether the value must be hidden.
-    pub(super) fn is_secret(&self, text: &str) -> bool {
+    pub fn is_secret(&self, text: &str) -> bool {
         match self.key {
             // They may have a password in them.
             "feed.proxy" | "fanout.url" => text.contains('@'),
