@@ -36,7 +36,7 @@ pub(super) fn trade_until_the_first_segment_is_removed(servers: &[&Server], sett
     }
 }
 
-fn trade(server: &Server, credentials: &Credentials) {
+pub(super) fn trade(server: &Server, credentials: &Credentials) {
     let order = [
         ("symbol", "LTCUSDT"),
         ("side", "BUY"),
@@ -51,7 +51,7 @@ fn trade(server: &Server, credentials: &Credentials) {
     }
 }
 
-fn first_segment(data: &Path) -> u64 {
+pub(super) fn first_segment(data: &Path) -> u64 {
     let log = data.join("log");
     segment::list(&store::Disk, &log, LogKind::Commands).unwrap()[0]
 }

@@ -122,38 +122,6 @@ fn a_cluster_ignores_a_distant_or_paused_standby_which_resumes_at_another_node()
 }
 
 #[test]
-fn a_standby_that_was_away_beyond_retention_fetches_a_snapshot() {
-    let sites = Sites::new(3);
-    let small = |setting: Setting| setting.set("log.segment_bytes", "65536");
-    let setting = small(sites.setting(1)).set("limits.retention_bytes_max", "65536");
-    let setting = setting.set("limits.snapshots_kept", "2");
-    let primary = setting.start();
-    let key = primary.key("demo-a", &UNLIMITED);
-    let away = small(sites.new_standby(2, &[1]));
-    away.start().stop();
-    let first = bid(&primary, &key);
-    trade_until_the_first_segment_is_removed(&[&primary], &[&setting]);
-
-    let standby = away.spawn();
-    until("a snapshot", || standby.output().contains("a snapshot is fetched"));
-    until("its restart", || standby.output().contains("this standby follows"));
-    let standby = away.started(standby);
-    let new = small(sites.new_standby(3, &[1])).start();
-    let second = bid(&primary, &key);
-    wait_for_orders(&new, &key, &[first, second]);
-    until("its second start", || {
-        standby.process.output().matches("it serves only reads").count() >= 2
-    });
-    wait_for_orders(&standby, &key, &[first, second]);
-
-    let entries = fs::read_dir(away.data()).unwrap().map(|entry| entry.unwrap().path());
-    let kept =
-        Vec::from_iter(entries.filter(|path| path.to_string_lossy().contains("before-snapshot-")));
-    assert_eq!(kept.len(), 1);
-    assert!(inspect::verify::verify(&kept[0], &mut Vec::new()).unwrap());
-}
-
-#[test]
 fn a_standby_that_is_ahead_of_a_forced_one_keeps_its_orders_after_retention() {
     let sites = Sites::new(3);
     let small = |setting: Setting| {

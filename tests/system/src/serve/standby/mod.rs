@@ -1,9 +1,13 @@
 //! Tests of a standby at another site. `following` has the faults of the link and of the primary's log,
-//! `promotion` those of a takeover, and `preconditions` the cases in which a site must not trade.
+//! `promotion` those of a takeover, and `preconditions` the cases in which a site must not trade. `snapshots` has
+//! long absences, `crashed_folder` the commands that read a lost site, and `trial` the steps of the manual.
 
+mod crashed_folder;
 mod following;
 mod preconditions;
 mod promotion;
+mod snapshots;
+mod trial;
 
 use std::collections::BTreeSet;
 use std::fs;

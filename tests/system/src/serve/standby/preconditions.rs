@@ -2,6 +2,8 @@
 
 use std::process::Command;
 
+use drill::FakeClock;
+
 use super::*;
 
 fn account_with_secret(secret: &str) -> String {
@@ -29,6 +31,61 @@ fn another_configuration_prevents_the_fence_and_a_forced_promotion_does_not_appl
     assert!(text.contains("without loss") && text.contains("it is not applied"), "{text}");
     assert!(open_orders(&standby, &Credentials::new("own-key", "replaced")).is_ok());
     assert!(open_orders(&standby, &Credentials::new("own-key", "leaked")).is_err());
+}
+
+#[test]
+fn each_other_flag_or_setting_is_reported_and_prevents_the_fence() {
+    let sites = Sites::new(2);
+    let mirror = ["--mirror", "generated-a:DOTUSDT"];
+    let primary = sites.setting(1).with(&mirror).set("server.listen_keys", "true").start();
+    let depth = |server: &Server| Http::new(&server.http).get("/api/v3/depth?symbol=DOTUSDT").ok();
+    until("a book", || !rows(&depth(&primary)["asks"]).is_empty());
+    let setting = sites.new_standby(2, &[1]).with(&["--latency", "5ms"]);
+    let standby = setting.start_with(Command::new("env").arg("OUTCRY_SERVER_RATE_LIMITS=false"));
+    let error = sites.promote(2, &standby, false).unwrap_err();
+    for difference in [
+        "--mirror is generated-a:DOTUSDT at the primary, and not set here",
+        "--latency is not set at the primary, and 5ms here",
+        "server.listen_keys is true at the primary",
+        "server.rate_limits is not set at the primary, and false here",
+    ] {
+        assert!(error.contains(difference), "{error}");
+        wait_for(&standby, "/readyz", difference);
+    }
+    assert_eq!(role(&primary), "primary");
+
+    // Without the primary, the log still shows the mirror. Its last book must not stay open to orders.
+    standby.stop();
+    drop(primary);
+    let standby = setting.start();
+    assert!(!rows(&depth(&standby)["asks"]).is_empty());
+    let text = sites.promote(2, &standby, true).unwrap();
+    assert!(text.contains("no --mirror for DOTUSDT"), "{text}");
+    assert!(rows(&depth(&standby)["asks"]).is_empty());
+}
+
+#[test]
+fn a_wrong_clock_prevents_the_fence_until_it_is_set_right() {
+    let Ok(library) = FakeClock::library() else {
+        return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
+    };
+    let sites = Sites::new(2);
+    let primary = sites.setting(1).start();
+    let key = primary.key("demo-a", &["TRADE"]);
+    let clock = FakeClock::new(&library, &sites.folder.path().join("time")).unwrap();
+    let setting = sites.new_standby(2, &[1]);
+    let standby = setting.start_with(Command::new("env").envs(clock.environment()));
+    for (offset_s, difference) in [(-3, "s behind the primary"), (30, "s ahead of the primary")] {
+        clock.set(offset_s).unwrap();
+        wait_for(&standby, "/readyz", difference);
+        assert!(sites.promote(2, &standby, false).unwrap_err().contains(difference));
+        assert_eq!(role(&primary), "primary");
+    }
+    clock.set(0).unwrap();
+    until("the promotion", || sites.promote(2, &standby, false));
+    bid(&standby, &key);
+    let ready = Http::new(&standby.http).get("/readyz").ok();
+    assert!(ready["clockApartMs"].as_i64().unwrap_or(0) < 20_000, "{ready}");
 }
 
 #[test]

@@ -82,13 +82,21 @@ fn a_promotion_that_either_side_did_not_survive_is_completed_by_repeating_it() {
         assert!(sites.promote(2, &standby, false).unwrap_err().contains("--force"));
         role(&primary) == "fenced"
     });
+    wait_for(&standby, "/readyz", "perhaps nobody trades");
+    assert_ne!(site_status(&primary)["takeover"], "finished");
     primary.process.kill();
     standby.process.kill();
     sites.links.heal();
     let standby = setting.start();
     assert_rejects_orders(&standby, &key);
+    // This attempt must not replace the id that the fence names.
+    sites.promote(2, &standby, false).unwrap_err();
     let primary = sites.setting(1).start();
     assert_rejects_orders(&primary, &key);
+    for site in [&primary, &standby] {
+        wait_for(site, "/readyz", "so nobody trades. Repeat `outcry standby promote`");
+    }
+    wait_for_state(&standby, "following");
 
     let text = until("the promotion", || sites.promote(2, &standby, false));
     assert!(text.contains("without loss"), "{text}");
@@ -96,6 +104,7 @@ fn a_promotion_that_either_side_did_not_survive_is_completed_by_repeating_it() {
     let promoted = setting.start();
     assert_eq!(sites.promote(2, &promoted, false).unwrap(), text);
     assert_eq!(bid(&promoted, &key), order + 1);
+    wait_for(&primary, "/readyz", "another site has taken over");
     assert_rejects_orders(&primary, &key);
 }
 
