@@ -60,6 +60,8 @@ pub(crate) enum Check {
     SitesFanOut,
     SitesMirror,
     SitesBackup,
+    SitesCopies,
+    SitesDifferences,
     NoTradingGap,
     RulesWait,
     RulesRise,
@@ -74,7 +76,7 @@ enum Test {
 }
 
 /// Each check with the test that must exercise it.
-const CHECKS: [(Check, Test, &str); 55] = [
+const CHECKS: [(Check, Test, &str); 57] = [
     (Check::Durable, Test::Both, "an acknowledged command is in the log"),
     (Check::Once, Test::Both, "no command is executed twice"),
     (Check::RejectedStaysOut, Test::Both, "a rejected command is not executed"),
@@ -127,6 +129,8 @@ const CHECKS: [(Check, Test, &str); 55] = [
     (Check::SitesFanOut, Test::Sites, "the fan-out continues, or /readyz names it"),
     (Check::SitesMirror, Test::Sites, "the mirror continues, with its candles"),
     (Check::SitesBackup, Test::Sites, "a backup of either site is intact"),
+    (Check::SitesCopies, Test::Sites, "a backup or fork after a reboot has every order"),
+    (Check::SitesDifferences, Test::Sites, "a missing flag or a wrong clock prevents the fence"),
     (Check::NoTradingGap, Test::Upgrade, "trading never stops"),
     (Check::RulesWait, Test::Upgrade, "the rules stay while an old node is a member"),
     (Check::RulesRise, Test::Upgrade, "the new rules apply after the last upgrade"),

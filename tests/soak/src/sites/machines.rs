@@ -9,7 +9,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use drill::{Links, Rule};
+use drill::{FakeClock, Links, Rule};
 use sdk::cluster::leader;
 use sdk::{ReservedPort, Signal};
 use serde_json::{Value, json};
@@ -279,6 +279,62 @@ impl Machines {
             .run(&["backup", &node.data.to_string_lossy()], &copy)
             .and_then(|_| node.run(&["verify"], &copy));
         self.client.expect(Check::SitesBackup, verified.is_ok(), || format!("{verified:?}"));
+    }
+
+    /// Both kinds of copy must know this order, which the stopped node has acknowledged last.
+    pub(super) fn check_copies(&self, number: usize, order: &str) {
+        let node = self.node(number);
+        let data = node.data.to_string_lossy();
+        let copy = self.folder.path().join("copy");
+        for words in [&["backup", &data][..], &["fork", &data, "--out"]] {
+            let _ = fs::remove_dir_all(&copy);
+            let explained = node
+                .run(words, &copy)
+                .and_then(|_| node.run(&["explain", &format!("id:{order}"), "--data"], &copy));
+            self.client.expect(Check::SitesCopies, explained.is_ok(), || {
+                format!("{words:?}: {explained:?}")
+            });
+        }
+    }
+
+    /// Restarts the standby with a wrong clock, then without its mirror, and then as it was.
+    pub(super) fn check_differences(
+        &mut self,
+        standby: usize,
+        primary: usize,
+        clock_offset_s: i64,
+    ) -> Result<()> {
+        match FakeClock::library() {
+            Ok(library) => {
+                let clock = FakeClock::new(&library, &self.folder.path().join("time"))?;
+                clock.set(clock_offset_s)?;
+                self.nodes[standby - 1].clock = Some(clock);
+                self.expect_difference(standby, primary, "wrong clock")?;
+                self.nodes[standby - 1].clock = None;
+            }
+            Err(error) => println!("left out: the standby's wrong clock: {error}"),
+        }
+        let flags = std::mem::take(&mut self.nodes[standby - 1].flags);
+        self.expect_difference(standby, primary, "--mirror")?;
+        self.nodes[standby - 1].flags = flags;
+        self.restart_standby(standby, primary)
+    }
+
+    fn restart_standby(&mut self, standby: usize, primary: usize) -> Result<()> {
+        self.stop(standby);
+        self.nodes[standby - 1].start()?;
+        self.wait_for_standby(standby, primary)
+    }
+
+    fn expect_difference(&mut self, standby: usize, primary: usize, name: &str) -> Result<()> {
+        self.restart_standby(standby, primary)?;
+        let response = self.client.admin(standby, "POST", "standby/promote", &json!({}));
+        let is_rejected = !response.is_ok() && response.body.to_string().contains(name);
+        self.client.expect(Check::SitesDifferences, is_rejected, || {
+            format!("{name}: promote responds {}", response.body)
+        });
+        ensure!(!response.is_ok(), "the standby was promoted in spite of its difference");
+        Ok(())
     }
 
     /// Changes the file of the primary's nodes, and not that of the standby.

@@ -65,7 +65,12 @@ impl Run {
         while is_first || client.now() < length {
             let mut left = TAKEOVERS.to_vec();
             while !left.is_empty() && (is_first || client.now() < length) {
-                let takeover = left.swap_remove(self.random.place(left.len()));
+                let mut index = self.random.place(left.len());
+                // Only the first takeover is from a cluster, so half of the seeds reboot that.
+                if self.primary.len() > 1 && self.random.between(0, 1) == 1 {
+                    index = left.iter().position(|kind| *kind == Takeover::Reboot).unwrap_or(index);
+                }
+                let takeover = left.swap_remove(index);
                 println!("{:>9}  {takeover:?} to node {}", seconds(client.now()), self.standby);
                 self.round(takeover).with_context(|| format!("{takeover:?}"))?;
                 client.add_verdict(Check::SitesRecover, None);
@@ -78,6 +83,10 @@ impl Run {
     fn round(&mut self, takeover: Takeover) -> Result<()> {
         let mut old = self.machines.leader_of(&self.primary)?;
         self.trading.trade(old, &mut self.random)?;
+        if takeover == Takeover::Switchover {
+            let clock_offset_s = self.random.pick(&[-30, -3, -1, 1, 3, 30]);
+            self.machines.check_differences(self.standby, old, clock_offset_s)?;
+        }
         let replaces_secret = self.random.between(0, 1) == 1;
         if replaces_secret {
             self.machines.replace_secret(&self.primary)?;
@@ -130,6 +139,10 @@ impl Run {
             if matches!(takeover, Takeover::Reboot | Takeover::PowerFailure) {
                 self.machines.reboot(*node)?;
             }
+        }
+        if takeover == Takeover::Reboot {
+            let last = self.trading.orders.last().context("no order")?;
+            self.machines.check_copies(leader, &last.name);
         }
         self.machines.client.record.write("fault", leader, &json!(format!("{takeover:?}")));
         Ok(())
