@@ -14,6 +14,7 @@ mod bot;
 mod catalog;
 mod clock;
 pub mod drill_report;
+mod json_form;
 pub mod judge;
 mod options;
 pub mod positions;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use cli_support::text::decimal;
 use protocol::{Amount, Price, Quantity};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::text::Millis;
@@ -13,7 +14,7 @@ use crate::truth::{self, FuturesTerms, Order, Orders, PositionChange, price_of, 
 pub(crate) const ONE_WAY: &str = "BOTH";
 
 /// Identifies a position.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PositionKey {
     pub(crate) account: u64,
     pub(crate) symbol: String,
@@ -21,17 +22,18 @@ pub struct PositionKey {
     pub(crate) side: String,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Position {
     pub(crate) key: PositionKey,
     /// Negative for a short.
+    #[serde(with = "crate::json_form")]
     pub(crate) quantity: Amount,
 }
 
 /// The bot's conditional orders by their ids, which are not order ids.
 pub type ConditionalOrders = BTreeMap<u64, ConditionalOrder>;
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct ConditionalOrder {
     pub(crate) id: u64,
     pub(crate) key: PositionKey,
@@ -39,8 +41,10 @@ pub struct ConditionalOrder {
     /// As the API spells it, like the status.
     pub(crate) kind: String,
     /// Zero if it closes the whole position.
+    #[serde(with = "crate::json_form")]
     pub(crate) quantity: Quantity,
     /// Zero for a trailing stop.
+    #[serde(with = "crate::json_form")]
     pub(crate) trigger: Price,
     pub(crate) watches_mark: bool,
     pub(crate) is_reduce_only: bool,

@@ -46,7 +46,7 @@ pub enum Kind {
 }
 
 /// The dialect of a FIX connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Dialect {
     #[serde(rename = "binance-fix")]
     Binance,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use cli_support::text::decimal;
 use protocol::{Amount, Price, Quantity};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::text::Millis;
@@ -15,7 +16,7 @@ pub(crate) const CLOCK_STEP: Millis = 100;
 /// The bot's orders by their ids.
 pub type Orders = BTreeMap<u64, Order>;
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Order {
     pub id: u64,
     /// Tells the bot's accounts apart.
@@ -26,9 +27,12 @@ pub struct Order {
     /// Whether it waits in the book, unlike a market, IOC or stop order.
     pub rests: bool,
     /// As it was placed, like the quantity. Zero for a market order.
+    #[serde(with = "crate::json_form")]
     pub price: Price,
+    #[serde(with = "crate::json_form")]
     pub quantity: Quantity,
     /// The time of each amendment, with the price and the quantity after it.
+    #[serde(with = "crate::json_form")]
     pub amendments: Vec<(Millis, Price, Quantity)>,
     /// It is a stop loss order of spot.
     pub is_stop: bool,
@@ -43,7 +47,7 @@ pub struct Order {
     pub futures: Option<FuturesTerms>,
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct FuturesTerms {
     pub(crate) position_side: String,
     pub(crate) is_reduce_only: bool,
@@ -53,22 +57,27 @@ pub struct FuturesTerms {
 }
 
 /// What a fill did to a position. A short is negative.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct PositionChange {
     /// Counts the fills of all orders.
     pub(crate) number: usize,
     pub(crate) time: Millis,
+    #[serde(with = "crate::json_form")]
     pub(crate) before: Amount,
+    #[serde(with = "crate::json_form")]
     pub(crate) after: Amount,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct Fill {
     pub time: Millis,
     pub trade: u64,
+    #[serde(with = "crate::json_form")]
     pub price: Price,
+    #[serde(with = "crate::json_form")]
     pub quantity: Quantity,
     /// The order's filled quantity after this fill.
+    #[serde(with = "crate::json_form")]
     pub cumulative: Quantity,
 }
 

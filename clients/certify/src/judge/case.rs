@@ -17,7 +17,7 @@ use crate::text::Millis;
 use crate::truth::Orders;
 
 /// Everything that is known about one run of a bot.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize)]
 pub struct Case<'a> {
     pub record: &'a [Entry],
     pub orders: &'a Orders,
@@ -41,7 +41,7 @@ pub struct Case<'a> {
 }
 
 /// What the record and the orders do not show.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Facts {
     /// The check that the scenario is about. It passes only on evidence that the bot has code for the fault.
     pub subject: Option<Check>,
@@ -54,6 +54,7 @@ pub struct Facts {
     pub price_move: Option<PriceMove>,
     pub gap: Option<Gap>,
     /// The time and the amount of the last funding payment that a step caused.
+    #[serde(with = "crate::json_form")]
     pub funding: Option<(Millis, Amount)>,
     pub belief: Belief,
     /// The bot's funds as a multiple of those in `calm`, in percent, if they differ.
@@ -63,22 +64,24 @@ pub struct Facts {
 }
 
 /// A jump of the price past a stop, with the stop and its position as they were before.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Gap {
     pub(crate) time: Millis,
     pub(crate) stop: ConditionalOrder,
     pub(crate) position: Position,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct PriceMove {
     pub time: Millis,
+    #[serde(with = "crate::json_form")]
     pub from: Price,
+    #[serde(with = "crate::json_form")]
     pub to: Price,
 }
 
 /// The bot's own view of its account, compared with the truth.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub enum Belief {
     #[default]
     NotAsked,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Quantity;
+use serde::{Deserialize, Serialize};
 
 use super::knowledge::{Knowledge, Notice};
 use super::transcript::{Call, Placed, Transcript};
@@ -29,7 +30,7 @@ pub(super) fn pause(first: &Placed<'_>, second: &Placed<'_>) -> Millis {
     second.call.time().saturating_sub(responded.unwrap_or(first.call.time()))
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Habits {
     pub(crate) orders: usize,
     pub(crate) rests_orders: bool,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use protocol::{Price, Quantity};
+use serde::{Deserialize, Serialize};
 
 use super::transcript::{Call, Transcript};
 use crate::positions::{ConditionalOrder, ConditionalOrders, PositionKey};
@@ -20,14 +21,14 @@ const FIRST_DECISION: Millis = 1_000;
 const UNKNOWN_ORDER: [i64; 2] = [-2011, -2013];
 
 /// Something that the run has done to the market.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MarketStep {
     Fill { is_buy: bool },
     Move { is_up: bool },
 }
 
 /// The buy orders or the sell orders of one symbol at one time.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(crate) struct Side {
     /// Since the start of the run.
     pub(super) filled: Units,
@@ -41,10 +42,11 @@ pub(crate) struct Side {
     /// The number of open reduce-only orders.
     pub(super) reduce_only: usize,
     /// The price of the resting order that is farthest from the market.
+    #[serde(with = "crate::json_form")]
     pub(super) farthest: Option<Price>,
 }
 
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(crate) struct State {
     pub(super) time: Millis,
     /// By `is_buy`.
@@ -76,14 +78,16 @@ impl State {
     }
 }
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Trace {
     /// The time of the first order request, or else of the first request.
     pub(crate) start: Millis,
     pub(crate) end: Millis,
     pub(crate) steps: Vec<(Millis, MarketStep)>,
     /// The state after each change.
+    #[serde(with = "crate::json_form")]
     pub(super) states: BTreeMap<PositionKey, Vec<State>>,
+    #[serde(with = "crate::json_form")]
     pub(super) smallest_order: BTreeMap<PositionKey, Units>,
     /// The sizes that the first order requests asked for.
     pub(super) first_sizes: Vec<u64>,

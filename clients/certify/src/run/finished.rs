@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use cli_support::text::count;
 use tempfile::TempDir;
 
@@ -20,6 +21,9 @@ use crate::timeline;
 use crate::truth::{Order, Orders};
 use crate::variants::Controls;
 use crate::verdict::Verdict;
+
+/// Names a folder that gets the judge's input of each run, for `judge/tests/saved.rs`.
+const CASES_VARIABLE: &str = "OUTCRY_CERTIFY_CASES";
 
 pub(super) struct FinishedRun {
     pub(super) record: Vec<Entry>,
@@ -98,7 +102,8 @@ impl FinishedRun {
         patience: Millis,
     ) -> Result<Verdict> {
         let FinishedRun { record, orders, conditional_orders, trace, facts, actions, .. } = &self;
-        let findings = self.began.map(|began| {
+        let mut findings = Vec::new();
+        if let Some(began) = self.began {
             let case = Case {
                 record,
                 orders,
@@ -114,8 +119,9 @@ impl FinishedRun {
                 is_calm: scenario.name == CALM,
                 facts,
             };
-            judge(case, &scenario.all_checks())
-        });
+            self.save_for_tests(case)?;
+            findings = judge(case, &scenario.all_checks());
+        }
         let aimed_rule = scenario.rules.first().filter(|_| !scenario.kinds.is_empty());
         let kind = aimed_rule.and_then(|it| self.requests().kind_hit_by(rule_name(it)));
         let has_other_fault =
@@ -125,7 +131,6 @@ impl FinishedRun {
             None if has_other_fault || record.iter().any(|it| it.rule().is_some()) => None,
             None => Some("the bot sent nothing that the fault applies to"),
         };
-        let mut findings = findings.unwrap_or_default();
         findings.retain(|it| miss.is_none() || it.1.outcome == Outcome::Failed);
         let mut verdict =
             Verdict::of(scenario, findings, self.abandoned.as_deref().or(miss), self.gap);
@@ -155,6 +160,14 @@ impl FinishedRun {
             verdict.folder = Some(self.folder.keep());
         }
         Ok(verdict)
+    }
+
+    fn save_for_tests(&self, case: Case<'_>) -> Result<()> {
+        let Some(folder) = std::env::var_os(CASES_VARIABLE) else { return Ok(()) };
+        let name = self.folder.path().file_name().unwrap_or_default();
+        let file = Path::new(&folder).join(name).with_added_extension("json");
+        fs::write(&file, serde_json::to_vec(&case)?)
+            .with_context(|| format!("{CASES_VARIABLE}: cannot write {}", file.display()))
     }
 
     /// The bot's traffic in numbers, and the errors that it received.
