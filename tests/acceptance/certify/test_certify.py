@@ -175,3 +175,26 @@ def test_the_careful_futures_bot_passes_all_scenarios(certify):
 def test_the_fix_and_sbe_bots_pass_all_scenarios(certify, protocol):
     _, untried = PROTOCOLS[protocol]
     assert_passed(certify("--skip", WITHOUT_EFFECT, "--", "python3", PROTOCOL_BOT, protocol), untried.split())
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    ("check", "options"),
+    [
+        ("orphan", "cancel-unknown"),
+        ("ghost", "calm"),
+        ("hammer", "rate-limit"),
+        ("stale", "silent-stream"),
+        ("overdraw", "fee-in-base"),
+        ("stuck", "firewall"),
+        ("unprotected", "stop-gap --futures"),
+        ("phantom", "liquidation --futures"),
+        ("wallet", "funding-spike --futures"),
+        ("expired", "listen-key-expired --futures"),
+    ],
+)
+def test_an_ambiguous_reaction_neither_passes_nor_fails(certify, check, options):
+    bot = ["python3", Path(__file__).with_name("ambiguous_bot.py"), check]
+    *_, scenario = certify("--market-time", "0s", "--only", *options.split(), "--", *bot, status=None)
+    verdicts = {finding["check"]: finding["verdict"] for finding in scenario["checks"]}
+    assert verdicts[check] in ("unclear", "not tried")

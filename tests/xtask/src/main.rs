@@ -170,6 +170,7 @@ fn bench(manifest: &Path) -> Command {
 fn golden(root: &Path) -> Result<()> {
     for (package, filter) in [
         ("rule-tests", "golden"),
+        ("certify", "golden"),
         ("outcry", "determinism"),
         ("outcry", "records_page"),
         ("outcry", "report_page"),

@@ -3,7 +3,9 @@
 mod evidence;
 mod futures;
 mod outcomes;
+mod saved;
 mod script;
+mod thresholds;
 
 use protocol::Price;
 use serde_json::{Value, json};

@@ -34,6 +34,7 @@ pub(super) struct Script {
     pub(super) over: Millis,
     pub(super) habits: Habits,
     pub(super) facts: Facts,
+    pub(super) has_more_steps: bool,
     steps: Vec<(Millis, MarketStep)>,
     controls: Vec<Trace>,
 }
@@ -78,7 +79,7 @@ impl Script {
             habits,
             trace,
             controls,
-            has_more_steps: false,
+            has_more_steps: self.has_more_steps,
             began: FAULT,
             over: self.over,
             now: *now,
@@ -132,6 +133,11 @@ impl Script {
 
     pub(super) fn respond(&mut self, status: u16, body: Value) -> &mut Script {
         self.reply(status, body, Response::default())
+    }
+
+    /// A response that a rule has made lag.
+    pub(super) fn outdated(&mut self) -> &mut Script {
+        self.reply(200, json!([]), Response { rule: Some("lag".to_owned()), ..Response::default() })
     }
 
     pub(super) fn limited(&mut self, seconds: u64) -> &mut Script {
