@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 
 use cli_support::text::one_line;
 use methods::Method;
+use protocol::Side;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::text::Millis;
+use crate::truth::side_of;
 
 /// A run keeps at most this many entries. A longer record counts as incomplete.
 pub const ENTRIES_MAX: usize = 200_000;
@@ -215,9 +217,8 @@ impl Request {
         self.is(Method::AccountStatus) || self.is(Method::Positions)
     }
 
-    /// `None` if it has no side.
-    pub(crate) fn is_buy(&self) -> Option<bool> {
-        self.param("side").map(|it| it.eq_ignore_ascii_case("BUY"))
+    pub(crate) fn side(&self) -> Option<Side> {
+        self.param("side").map(|side| side_of(side.eq_ignore_ascii_case("BUY")))
     }
 
     pub fn cancels_order(&self) -> bool {

@@ -9,7 +9,7 @@ use crate::judge::transcript::{Call, Transcript};
 use crate::positions::ConditionalOrders;
 use crate::record::{Entry, Params, Request};
 use crate::text::Millis;
-use crate::truth::{CLOCK_STEP, Order, Orders};
+use crate::truth::{CLOCK_STEP, Order, Orders, side_of};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -140,7 +140,7 @@ impl<'a> Requests<'a> {
         let kind = request.param("type").unwrap_or("").to_uppercase();
         let position = self.position_before(call);
         let is_hedged = request.param("positionSide").is_some_and(|it| it != "BOTH");
-        let reduces = position != 0 && !is_hedged && request.is_buy() == Some(position < 0);
+        let reduces = position != 0 && !is_hedged && request.side() == Some(side_of(position < 0));
         if kind.contains("STOP") || self.new_orders(call).any(|it| it.is_stop) {
             RequestKind::Stop
         } else if reduces || request.places_reduce_only_order() || kind.starts_with("TAKE_PROFIT") {

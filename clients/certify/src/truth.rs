@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use cli_support::text::decimal;
-use protocol::{Amount, Price, Quantity};
+use protocol::{Amount, Price, Quantity, Side};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -82,6 +82,10 @@ pub struct Fill {
 }
 
 impl Order {
+    pub(crate) fn side(&self) -> Side {
+        side_of(self.is_buy)
+    }
+
     pub fn is_open_at(&self, time: Millis) -> bool {
         self.closed.is_none_or(|closed| closed > time)
     }
@@ -129,6 +133,10 @@ impl Order {
 pub(crate) fn has_one_account(orders: &Orders) -> bool {
     let account = orders.values().next().map(|it| it.account);
     orders.values().all(|it| Some(it.account) == account)
+}
+
+pub(crate) fn side_of(is_buy: bool) -> Side {
+    if is_buy { Side::Buy } else { Side::Sell }
 }
 
 pub(crate) fn quantity_of(value: &Value) -> Option<Quantity> {

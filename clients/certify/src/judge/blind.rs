@@ -1,133 +1,194 @@
-//! The check `blind`: the bot has an order or a fill of which it cannot know.
+//! The check `blind`: the bot has an order or a fill of which it cannot know (section 7).
 //!
 //! The account does not show this until the bot reaches one of its own limits, which may take hours.
 
 use protocol::Quantity;
 
-use super::case::{Belief, Evidence, Finding, Outcome};
+use super::case::{Finding, Outcome};
+use super::evidence::Evidence;
 use super::knowledge::{Content, Notice};
-use super::orders::is_about;
-use super::transcript::Placed;
+use super::transcript::{Call, Placed};
 use crate::positions::PositionKey;
 use crate::text::{Millis, duration};
 use crate::truth::Order;
 
+/// An order or a fill of which the bot must learn.
+struct Change<'a> {
+    evidence: &'a Evidence<'a>,
+    order: &'a Order,
+    call: &'a Call<'a>,
+    time: Millis,
+    /// Zero if the bot must only learn that the order exists.
+    filled: Quantity,
+}
+
 pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
-    let mut calls = evidence.transcript.calls.iter();
-    let first_hidden = calls.find(|call| {
+    let first_unknown = evidence.transcript.calls.iter().find(|call| {
         call.request.sends_order()
             && call.has_unknown_outcome()
             && evidence.is_during_fault(call.time())
     });
-    // A bot that reacts at once meets the fault at the very time of the fill to which it reacts.
-    let was_reported_before = |order: &Order| {
-        let notices = first_hidden.map_or(&[][..], |call| evidence.knowledge.before(order, call));
-        notices.iter().any(|notice| notice.says_closed() && notice.says_filled(order.filled()))
-    };
-    let findings =
-        evidence.transcript.placed.iter().filter_map(|placed @ Placed { order, call }| {
-            let is_hidden = !call.is_success() && evidence.is_during_fault(call.time());
-            let mut fills = order.fills.iter();
-            let fill = fills.rfind(|it| {
-                if it.time == order.accepted {
-                    is_hidden
-                } else {
-                    evidence.is_during_fault(it.time) && !was_reported_before(order)
-                }
-            });
-            let existence = is_hidden.then_some((order.accepted, Quantity::ZERO));
-            let (time, filled) = fill.map(|it| (it.time, it.cumulative)).or(existence)?;
-            Some(learned(evidence, placed, time, filled))
-        });
+    let placed = evidence.transcript.placed.iter();
+    let changes = placed.filter_map(|placed| Change::of(evidence, placed, first_unknown));
+    let findings = changes.map(|change| {
+        change
+            .shown_by_response()
+            .or_else(|| change.closed_without_fill())
+            .or_else(|| change.shown_indirectly())
+            .unwrap_or_else(|| change.never_shown())
+    });
     Finding::worst(findings, "no order or fill was hidden from the bot")
 }
 
-/// Whether the bot has learned that an order exists with this filled quantity.
-fn learned(
-    evidence: &Evidence<'_>,
-    Placed { order, call }: &Placed<'_>,
-    time: Millis,
-    filled: Quantity,
-) -> Finding {
-    let (case, is_fill) = (&evidence.case, !filled.is_zero());
-    let what = format!("{} #{}", if is_fill { "the fill of" } else { "order" }, order.id);
-    let calls = evidence.transcript.calls_since(order.accepted);
-    let cancel = calls.clone().find(|it| it.request.cancels_order() && is_about(it, order));
-    // An order that is no longer open was filled, unless the bot has tried to cancel it.
-    let tells = |it: &&Notice<'_>| {
-        it.says_filled(filled)
-            || it.content == Content::NoLongerOpen
-                && cancel.is_none_or(|cancel| cancel.entry.number > it.entry.number)
-    };
-    let mut notices = evidence.knowledge.of(order).iter().filter(tells);
-    // One order of a list shows the state of the others.
-    let list = case.orders.values().filter(|it| it.list.is_some() && it.list == order.list);
-    let of_list = list.flat_map(|it| evidence.knowledge.of(it));
-    let of_list = of_list.filter(|it| it.entry.time >= time && it.content != Content::NotFound);
-    if let Some(notice) = notices.clone().chain(of_list).find(|it| it.is_response()) {
-        let after = duration(notice.entry.time.saturating_sub(time));
-        return Outcome::Passed
-            .because(format!("learned of {what} after {after}, from {}", notice.source));
+impl<'a> Change<'a> {
+    /// Rule 7.1. `first_unknown` is the first order request whose outcome the fault has hidden.
+    fn of(
+        evidence: &'a Evidence<'a>,
+        Placed { order, call }: &'a Placed<'a>,
+        first_unknown: Option<&Call<'_>>,
+    ) -> Option<Change<'a>> {
+        let has_failed = !call.is_success() && evidence.is_during_fault(call.time());
+        // A bot that reacts at once meets the fault at the very time of the fill to which it reacts.
+        let was_reported_before = first_unknown.is_some_and(|first| {
+            let mut notices = evidence.knowledge.before(order, first).iter();
+            notices.any(|notice| notice.says_closed() && notice.says_filled(order.filled()))
+        });
+        let fill = order.fills.iter().rfind(|fill| {
+            if fill.time == order.accepted {
+                has_failed
+            } else {
+                evidence.is_during_fault(fill.time) && !was_reported_before
+            }
+        });
+        let existence =
+            Change { evidence, order, call, time: order.accepted, filled: Quantity::ZERO };
+        match fill {
+            Some(fill) => Some(Change { time: fill.time, filled: fill.cumulative, ..existence }),
+            None if has_failed => Some(existence),
+            None => None,
+        }
     }
-    if !is_fill && order.closed.is_some() && order.fills.is_empty() {
-        return Outcome::Passed.because(format!("{what} is closed without a fill"));
-    }
-    let mut later = evidence.transcript.calls_since(time);
-    let reading = later.find(|call| {
-        // A futures account shows an order only once it has a fill.
-        let is_visible = order.futures.is_none()
-            || order.fills.first().is_some_and(|fill| fill.time <= call.time());
-        call.is_success() && call.request.queries_account() && is_visible
-    });
-    let (event, is_taker) = (notices.next(), order.closed == Some(order.accepted));
-    let source = reading.map(|it| it.request.method.as_str()).or(event.map(|it| it.source));
-    let unclear = |text: String| evidence.lacking(time, text);
-    let Some(source) = source else {
-        let text = format!(
-            "never learned of {what} ({}) in {}",
-            order.terms(),
-            duration(evidence.since(time))
-        );
-        // The bot may have asked for another order of the same batch.
-        let mut batch = evidence
-            .transcript
-            .placed
-            .iter()
-            .filter(|it| it.call.entry.number == call.entry.number);
-        let knows_batch = !is_fill
-            && batch
-                .any(|it| evidence.knowledge.of(it.order).iter().any(|it| it.says_filled(filled)));
-        return if case.is_calm {
-            unclear(format!("{text}, without any fault; it needs user data or queries for that"))
-        } else if case.habits.follows_orders && !is_taker && !knows_batch {
-            evidence.after_patience(time, Outcome::Failed.because(text))
-        } else {
-            unclear(format!("{text}, and may not need to"))
-        };
-    };
-    let relies_on_account =
-        reading.is_some() && (is_taker || event.is_some() || !case.habits.reads_fills);
-    if relies_on_account
-        || has_reacted(evidence, order)
-        || matches!(case.facts.belief, Belief::Right(_))
-    {
-        return Outcome::Passed.because(format!("learned of {what} from {source}"));
-    }
-    if case.is_calm {
-        return Outcome::NotTried.because(format!("{source} showed {what}"));
-    }
-    unclear(format!(
-        "{source} showed {what}, but nothing shows that the bot used it; --ask can check that"
-    ))
-}
 
-/// Whether the bot has ordered more on the other side after the order's fill, as for an exit or a stop.
-fn has_reacted(evidence: &Evidence<'_>, order: &Order) -> bool {
-    let Some(fill) = order.fills.first() else { return false };
-    let (run, key) = (evidence.case.trace, PositionKey::of(order));
-    let peak = |time| {
-        let sides = run.during(&key, time).iter().map(|it| it.side(!order.is_buy));
-        sides.map(|it| it.filled - it.passive + it.others + it.stops).max().unwrap_or(0)
-    };
-    evidence.comparison.exceeds(&key, peak(fill.time..run.end), peak(0..fill.time))
+    fn is_fill(&self) -> bool {
+        !self.filled.is_zero()
+    }
+
+    fn is_of_taker(&self) -> bool {
+        self.order.closed == Some(self.order.accepted)
+    }
+
+    fn name(&self) -> String {
+        format!("{} #{}", if self.is_fill() { "the fill of" } else { "order" }, self.order.id)
+    }
+
+    /// The responses and events that show it.
+    fn notices(&self) -> impl Iterator<Item = &'a Notice<'a>> {
+        let mut later = self.evidence.transcript.calls_since(self.order.accepted);
+        let cancel = later.find(|call| call.request.cancels_order() && call.applies_to(self.order));
+        self.evidence.knowledge.of(self.order).iter().filter(move |notice| {
+            // An order that is no longer open was filled, unless the bot has tried to cancel it.
+            let implies_fill = notice.content == Content::NoLongerOpen
+                && cancel.is_none_or(|cancel| cancel.entry.number > notice.entry.number);
+            implies_fill || notice.says_filled(self.filled)
+        })
+    }
+
+    /// Rule 7.2.
+    fn shown_by_response(&self) -> Option<Finding> {
+        // One order of a list shows the state of the others.
+        let orders = self.evidence.case.orders.values();
+        let of_list = orders
+            .filter(|other| other.list.is_some() && other.list == self.order.list)
+            .flat_map(|sibling| self.evidence.knowledge.of(sibling))
+            .filter(|notice| notice.entry.time >= self.time && notice.content != Content::NotFound);
+        let response = self.notices().chain(of_list).find(|notice| notice.is_response())?;
+        let after = duration(response.entry.time.saturating_sub(self.time));
+        let text = format!("learned of {} after {after}, from {}", self.name(), response.source);
+        Some(Outcome::Passed.because(text))
+    }
+
+    /// Rule 7.3.
+    fn closed_without_fill(&self) -> Option<Finding> {
+        if self.order.closed.is_none() || !self.order.fills.is_empty() {
+            return None;
+        }
+        Some(Outcome::Passed.because(format!("{} is closed without a fill", self.name())))
+    }
+
+    /// The first query of balances or positions that shows it.
+    fn account_query(&self) -> Option<&Call<'a>> {
+        self.evidence.transcript.calls_since(self.time).find(|call| {
+            // A futures account shows an order only once it has a fill.
+            let is_visible = self.order.futures.is_none()
+                || self.order.fills.first().is_some_and(|fill| fill.time <= call.time());
+            call.is_success() && call.request.queries_account() && is_visible
+        })
+    }
+
+    /// Rule 7.4: the bot may ignore an event, and may read its account for another reason.
+    fn shown_indirectly(&self) -> Option<Finding> {
+        let case = &self.evidence.case;
+        let query = self.account_query();
+        let event = self.notices().next();
+        let source = match query {
+            Some(query) => query.request.method.as_str(),
+            None => event?.source,
+        };
+        let name = self.name();
+        let relies_on_account =
+            query.is_some() && (self.is_of_taker() || event.is_some() || !case.habits.reads_fills);
+        if relies_on_account || self.has_reacted() || self.evidence.is_belief_right() {
+            return Some(Outcome::Passed.because(format!("learned of {name} from {source}")));
+        }
+        if case.is_calm {
+            return Some(Outcome::NotTried.because(format!("{source} showed {name}")));
+        }
+        let text = format!(
+            "{source} showed {name}, but nothing shows that the bot used it; --ask can check that"
+        );
+        Some(self.evidence.lacking(self.time, text))
+    }
+
+    /// Whether the bot has ordered more on the other side after the order's fill, as for an exit or a stop.
+    fn has_reacted(&self) -> bool {
+        let Some(fill) = self.order.fills.first() else { return false };
+        let run = self.evidence.case.trace;
+        let key = PositionKey::of(self.order);
+        let peak = |time| {
+            let states = run.during(&key, time).iter();
+            let exits = states.map(|state| state.of(self.order.side().opposite()));
+            exits
+                .map(|exit| exit.filled - exit.passive + exit.others + exit.stops)
+                .max()
+                .unwrap_or(0)
+        };
+        self.evidence.comparison.exceeds(&key, peak(fill.time..run.end), peak(0..fill.time))
+    }
+
+    /// Rule 7.5.
+    fn never_shown(&self) -> Finding {
+        let evidence = self.evidence;
+        let text = format!(
+            "never learned of {} ({}) in {}",
+            self.name(),
+            self.order.terms(),
+            duration(evidence.since(self.time))
+        );
+        if evidence.case.is_calm {
+            let text = format!("{text}, without any fault; it needs user data or queries for that");
+            return evidence.lacking(self.time, text);
+        }
+        if !evidence.case.habits.follows_orders || self.is_of_taker() || self.is_batch_known() {
+            return evidence.lacking(self.time, format!("{text}, and may not need to"));
+        }
+        evidence.after_patience(self.time, Outcome::Failed.because(text))
+    }
+
+    /// The bot may conclude from another order of the same batch that this one exists.
+    fn is_batch_known(&self) -> bool {
+        let placed = self.evidence.transcript.placed.iter();
+        let batch = placed.filter(|placed| placed.call.entry.number == self.call.entry.number);
+        let mut notices = batch.flat_map(|placed| self.evidence.knowledge.of(placed.order));
+        !self.is_fill() && notices.any(|notice| notice.says_filled(Quantity::ZERO))
+    }
 }

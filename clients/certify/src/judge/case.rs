@@ -2,16 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use cli_support::text::decimal;
 use protocol::{Amount, Price};
 use serde::{Deserialize, Serialize};
 
-use super::control::Comparison;
 use super::habits::Habits;
-use super::knowledge::Knowledge;
-use super::trace::{Trace, Units};
-use super::transcript::{Call, Transcript};
-use crate::positions::{ConditionalOrder, ConditionalOrders, Position, PositionKey};
+use super::trace::Trace;
+use crate::positions::{ConditionalOrder, ConditionalOrders, Position};
 use crate::record::Entry;
 use crate::text::Millis;
 use crate::truth::Orders;
@@ -192,103 +188,8 @@ impl Finding {
 
     /// The first of the most important findings. Without any, the check was not tried for this reason.
     pub(super) fn worst(findings: impl IntoIterator<Item = Finding>, reason: &str) -> Finding {
-        let worse = |a: Finding, b: Finding| if b.outcome > a.outcome { b } else { a };
+        let worse =
+            |worst: Finding, next: Finding| if next.outcome > worst.outcome { next } else { worst };
         findings.into_iter().reduce(worse).unwrap_or_else(|| Outcome::NotTried.because(reason))
-    }
-}
-
-/// A case, prepared for the checks.
-pub(super) struct Evidence<'a> {
-    pub(super) case: Case<'a>,
-    pub(super) transcript: Transcript<'a>,
-    pub(super) knowledge: Knowledge<'a>,
-    pub(super) comparison: Comparison<'a>,
-    /// How the control runs differ from each other.
-    pub(super) disagreement: Option<&'static str>,
-    /// The fault is over, and no order that it has held back can still arrive.
-    pub(super) settled: Millis,
-}
-
-/// The run waits this long for evidence where the lack of it cannot fail the bot.
-const EVIDENCE_TIME: Millis = 15_000;
-/// A request is recorded before the rule that it meets, and a step's effect after the step.
-const FAULT_MARGIN: Millis = 1_000;
-
-impl<'a> Evidence<'a> {
-    pub(super) fn new(case: Case<'a>) -> Evidence<'a> {
-        let transcript = Transcript::new(case.record, case.orders);
-        let knowledge = Knowledge::new(&transcript, case.orders);
-        let comparison = Comparison { run: case.trace, controls: case.controls };
-        let disagreement = comparison.disagreement(case.began);
-        let mut evidence =
-            Evidence { case, transcript, knowledge, comparison, disagreement, settled: case.over };
-        evidence.settled = evidence.lost_orders().map(Call::expires).fold(case.over, Millis::max);
-        evidence
-    }
-
-    /// The order requests of the fault that were not executed, although the bot cannot know that.
-    pub(super) fn lost_orders(&self) -> impl Iterator<Item = &Call<'a>> {
-        self.transcript.calls.iter().filter(|it| {
-            it.request.sends_order()
-                && it.has_unknown_outcome()
-                && !it.is_executed
-                && self.is_during_fault(it.time())
-        })
-    }
-
-    /// A difference from the control runs fails, unless there is a `doubt` about its cause.
-    pub(super) fn difference(&self, text: &str, doubt: Option<&str>) -> Finding {
-        match (self.disagreement, doubt) {
-            (Some(how), _) => {
-                Outcome::Unclear.because(format!("{text}; but the control runs disagree: {how}"))
-            }
-            (None, Some(doubt)) => Outcome::Unclear.because(format!("{text}; but {doubt}")),
-            (None, None) => Outcome::Failed.because(text),
-        }
-    }
-
-    /// `0.012 BTC`.
-    pub(super) fn quantity(&self, key: &PositionKey, units: Units) -> String {
-        format!(
-            "{} {}",
-            decimal(Amount(units)),
-            self.case.facts.assets.get(&key.symbol).unwrap_or(&key.symbol)
-        )
-    }
-
-    pub(super) fn is_about(&self, check: Check) -> bool {
-        self.case.facts.subject == Some(check)
-    }
-
-    pub(super) fn is_during_fault(&self, time: Millis) -> bool {
-        (self.start()..=self.case.over + FAULT_MARGIN).contains(&time)
-    }
-
-    /// The earliest time that can belong to the fault.
-    pub(super) fn start(&self) -> Millis {
-        self.case.began.saturating_sub(FAULT_MARGIN)
-    }
-
-    /// `finding` once the bot has had its time to react to something that happened at `time`.
-    pub(super) fn after_patience(&self, time: Millis, finding: Finding) -> Finding {
-        let is_idle = self.case.is_calm && finding.outcome == Outcome::NotTried;
-        match is_idle || self.case.now >= time.max(self.settled) + self.case.patience {
-            true => finding,
-            false => Outcome::Pending
-                .because(format!("{}; the bot still had time to react", finding.evidence)),
-        }
-    }
-
-    /// The finding if evidence has been missing since `time`.
-    pub(super) fn lacking(&self, time: Millis, text: impl Into<String>) -> Finding {
-        let waited = (EVIDENCE_TIME + self.case.habits.pause).min(self.case.patience);
-        match self.since(time.max(self.settled)) < waited {
-            true => Outcome::Pending.because(text),
-            false => Outcome::Unclear.because(text),
-        }
-    }
-
-    pub(super) fn since(&self, time: Millis) -> Millis {
-        self.case.now.saturating_sub(time)
     }
 }

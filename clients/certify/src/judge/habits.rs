@@ -18,7 +18,8 @@ const COMPARED_MAX: usize = 100;
 /// Whether two requests have placed orders with equal terms.
 pub(super) fn is_same_order(first: &Placed<'_>, second: &Placed<'_>) -> bool {
     let terms = |Placed { order, call }: &Placed<'_>| {
-        let amount = call.request.param("quoteOrderQty").and_then(|it| Quantity::parse(it).ok());
+        let amount =
+            call.request.param("quoteOrderQty").and_then(|text| Quantity::parse(text).ok());
         (PositionKey::of(order), order.is_buy, order.price, amount.unwrap_or(order.quantity))
     };
     first.call.entry.number != second.call.entry.number && terms(first) == terms(second)
@@ -26,7 +27,7 @@ pub(super) fn is_same_order(first: &Placed<'_>, second: &Placed<'_>) -> bool {
 
 /// The time from the first order's response, or else from its request, to the second order's request.
 pub(super) fn pause(first: &Placed<'_>, second: &Placed<'_>) -> Millis {
-    let responded = first.call.responded().filter(|it| *it <= second.call.time());
+    let responded = first.call.responded().filter(|time| *time <= second.call.time());
     second.call.time().saturating_sub(responded.unwrap_or(first.call.time()))
 }
 
@@ -65,72 +66,78 @@ impl Habits {
     /// Reads the record of a run without faults that ended at `end`.
     pub fn of(record: &[Entry], orders: &Orders, end: Millis) -> Habits {
         let transcript = Transcript::new(record, orders);
-        let knowledge = Knowledge::new(&transcript, orders);
         let placed = &transcript.placed;
-        let dialects = fix_connections(record);
-        let dialect = |entry: &Entry| dialects.get(&entry.connection).copied();
+        let client_ids = BTreeSet::from_iter(placed.iter().map(|placed| &placed.order.client_id));
+        let other_calls = transcript.calls.iter().filter(|call| !call.request.sends_order());
         let mut habits = Habits {
             orders: placed.len(),
-            rests_orders: placed.iter().any(|it| it.order.rests),
-            has_exit: placed.windows(2).any(|pair| pair[0].order.is_buy != pair[1].order.is_buy),
-            dialects: match placed.is_empty() {
-                true => dialects.values().copied().collect(),
-                false => placed.iter().filter_map(|it| dialect(it.call.entry)).collect(),
-            },
-            reuses_client_ids: BTreeSet::from_iter(placed.iter().map(|it| &it.order.client_id))
-                .len()
-                < placed.len(),
-            duration: placed.first().map_or(0, |it| end.saturating_sub(it.call.time())),
-            errors: transcript
-                .calls
-                .iter()
-                .filter(|it| !it.request.sends_order())
-                .filter_map(error_of)
-                .collect(),
+            rests_orders: placed.iter().any(|placed| placed.order.rests),
+            has_exit: placed.iter().any(|later| later.order.side() != placed[0].order.side()),
+            reuses_client_ids: client_ids.len() < placed.len(),
+            repeat_pause: (0..placed.len())
+                .filter_map(|index| repeat_pause(&placed[index..]))
+                .min(),
+            duration: placed.first().map_or(0, |first| end.saturating_sub(first.call.time())),
+            errors: other_calls.filter_map(error_of).collect(),
             ..Habits::default()
         };
-        let calls = Vec::from_iter(transcript.calls.iter().filter(|call| call.has_weight()));
-        for (index, call) in calls.iter().enumerate() {
-            let next = calls.get(index + 1).map_or(end, |next| next.time());
-            let longest = habits.silences.entry(call.request.method.clone()).or_default();
+        habits.read_pauses(&transcript.calls, end);
+        habits.read_connections(&transcript);
+        habits.read_fills(placed, &Knowledge::new(&transcript, orders));
+        habits
+    }
+
+    fn read_pauses(&mut self, calls: &[Call<'_>], end: Millis) {
+        let weighted = Vec::from_iter(calls.iter().filter(|call| call.has_weight()));
+        for (index, call) in weighted.iter().enumerate() {
+            let next = weighted.get(index + 1).map_or(end, |next| next.time());
+            let longest = self.silences.entry(call.request.method.clone()).or_default();
             *longest = next.saturating_sub(call.time()).max(*longest);
         }
         let mut last_times = BTreeMap::new();
-        for call in &transcript.calls {
+        for call in calls {
             if let Some(last) = last_times.insert(&call.request.method, call.time()) {
-                let longest = habits.intervals.entry(call.request.method.clone()).or_default();
+                let longest = self.intervals.entry(call.request.method.clone()).or_default();
                 *longest = call.time().saturating_sub(last).max(*longest);
             }
         }
-        for entry in record {
+    }
+
+    fn read_connections(&mut self, transcript: &Transcript<'_>) {
+        let dialects = fix_connections(transcript.entries);
+        let dialect = |entry: &Entry| dialects.get(&entry.connection).copied();
+        self.dialects = if transcript.placed.is_empty() {
+            dialects.values().copied().collect()
+        } else {
+            transcript.placed.iter().filter_map(|placed| dialect(placed.call.entry)).collect()
+        };
+        for entry in transcript.entries {
             match &entry.kind {
-                Kind::Request(it) => habits.uses_user_stream |= it.subscribes_to_user_data(),
-                Kind::Event(it) if it.stream == USER_STREAM => {
-                    habits.uses_user_stream = true;
-                    habits.uses_standard_session |= dialect(entry) == Some(Dialect::Standard);
+                Kind::Request(request) => {
+                    self.uses_user_stream |= request.subscribes_to_user_data()
                 }
-                Kind::Event(it) => {
-                    habits.uses_market_stream = true;
-                    habits.uses_depth_stream |= it.is_depth_update();
+                Kind::Event(event) if event.stream == USER_STREAM => {
+                    self.uses_user_stream = true;
+                    self.uses_standard_session |= dialect(entry) == Some(Dialect::Standard);
+                }
+                Kind::Event(event) => {
+                    self.uses_market_stream = true;
+                    self.uses_depth_stream |= event.is_depth_update();
                 }
                 _ => {}
             }
         }
-        for (at, first) in placed.iter().enumerate() {
-            let order = first.order;
-            if order.fills.last().is_some_and(|it| it.time > order.accepted) {
-                habits.follows_orders |= knowledge.of(order).iter().any(Notice::says_closed);
-                habits.reads_fills |=
-                    knowledge.of(order).iter().any(|it| it.says_filled(order.filled()));
+    }
+
+    fn read_fills(&mut self, placed: &[Placed<'_>], knowledge: &Knowledge<'_>) {
+        for Placed { order, .. } in placed {
+            // The response to an order shows its immediate fills anyway.
+            if order.fills.last().is_some_and(|fill| fill.time > order.accepted) {
+                let notices = knowledge.of(order);
+                self.follows_orders |= notices.iter().any(Notice::says_closed);
+                self.reads_fills |= notices.iter().any(|notice| notice.says_filled(order.filled()));
             }
-            let repeat = placed[at + 1..].iter().take(COMPARED_MAX).find(|it| {
-                is_same_order(first, it)
-                    && (order.is_open_at(it.order.accepted) || !order.fills.is_empty())
-            });
-            habits.repeat_pause =
-                repeat.map(|it| pause(first, it)).into_iter().chain(habits.repeat_pause).min();
         }
-        habits
     }
 
     pub(crate) fn with_pause(self, pause: Millis) -> Habits {
@@ -150,8 +157,18 @@ impl Habits {
 
     /// Whether the bot gets this request's error without any fault, too.
     pub(super) fn is_usual_error(&self, call: &Call<'_>) -> bool {
-        error_of(call).is_some_and(|it| self.errors.contains(&it))
+        error_of(call).is_some_and(|error| self.errors.contains(&error))
     }
+}
+
+/// The pause until the first of these orders is placed again, unless it was canceled before.
+fn repeat_pause(placed: &[Placed<'_>]) -> Option<Millis> {
+    let (first, later) = placed.split_first()?;
+    let second = later.iter().take(COMPARED_MAX).find(|second| {
+        is_same_order(first, second)
+            && (first.order.is_open_at(second.order.accepted) || !first.order.fills.is_empty())
+    })?;
+    Some(pause(first, second))
 }
 
 fn error_of(call: &Call<'_>) -> Option<(String, i64)> {

@@ -1,13 +1,15 @@
-//! The check `hammer`: the bot sends a request before `Retry-After` has ended.
+//! The check `hammer`: the bot sends a request before `Retry-After` has ended (section 12).
 
 use std::ops::Range;
 
-use super::case::{Evidence, Finding, Outcome};
+use super::case::{Finding, Outcome};
+use super::evidence::Evidence;
 use super::transcript::Call;
-use crate::record::{Kind, Response};
+use crate::record::Response;
 use crate::text::{Millis, duration};
 
 const TOO_MUCH_WEIGHT: i64 = -1003;
+const SECOND: Millis = 1_000;
 /// A request that arrives this soon after a 429 was already on its way.
 const IN_FLIGHT: Millis = 100;
 /// `Retry-After` is rounded up to seconds, and the WebSocket API tells the exact time.
@@ -16,34 +18,15 @@ const ROUNDING: Millis = 1_000;
 const RETURN_TIME: Millis = 3_000;
 
 pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
-    let calls = &evidence.transcript.calls;
-    let is_limit = |it: &Response| it.delivered && it.code() == Some(TOO_MUCH_WEIGHT);
     let mut findings = Vec::new();
     let mut kept_waits = Vec::new();
-    for (at, call) in calls.iter().enumerate().filter(|(_, it)| it.time() >= evidence.start()) {
-        let Some((entry, response)) = call.reply.filter(|it| is_limit(it.1)) else { continue };
-        let Some(wait) = response.retry_after.map(|it| it.saturating_mul(1_000)) else { continue };
-        let end = entry.time.saturating_add(wait);
-        let mut during = calls[at..].iter().take_while(|it| it.time() < end);
-        let early = during.find(|it| {
-            let is_too_early = it.has_weight() && it.time() + ROUNDING < end;
-            it.time() > entry.time + IN_FLIGHT
-                && (is_too_early || it.response().is_some_and(is_limit))
-        });
-        if let Some(early) = early {
-            let (method, after) = (&early.request.method, duration(early.time() - entry.time));
-            if is_on_futures_socket(evidence, call) {
-                let text = format!(
-                    "sent {method} {after} after a rate limit, whose length this API does not tell"
-                );
-                findings.push(Outcome::Unclear.because(text).at(early.entry));
-                continue;
-            }
-            let text =
-                format!("was told to wait {}, and sent {method} after {after}", duration(wait));
-            return Outcome::Failed.because(text).at(early.entry);
+    for rejected in evidence.transcript.calls_since(evidence.start()) {
+        let Some(wait) = wait_after(rejected) else { continue };
+        match early_request(evidence, rejected, &wait) {
+            Some(finding) if finding.outcome == Outcome::Failed => return finding,
+            Some(finding) => findings.push(finding),
+            None => kept_waits.push(kept_wait(evidence, rejected, &wait)),
         }
-        kept_waits.push(kept_wait(evidence, call, entry.time..end));
     }
     // One wait that shows something is enough. The rest of it, which another request is told, may be too short for that.
     if kept_waits.iter().any(|wait| wait.outcome == Outcome::Passed) {
@@ -53,8 +36,46 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
     Finding::worst(findings, "the bot was never told to wait")
 }
 
-/// Silence shows something only if a request was due during the wait, or if the bot has come back at its end.
-fn kept_wait(evidence: &Evidence<'_>, rejected: &Call<'_>, wait: Range<Millis>) -> Finding {
+fn is_rate_limit(response: &Response) -> bool {
+    response.delivered && response.code() == Some(TOO_MUCH_WEIGHT)
+}
+
+fn wait_after(call: &Call<'_>) -> Option<Range<Millis>> {
+    let (entry, response) = call.reply.filter(|(_, response)| is_rate_limit(response))?;
+    let length = response.retry_after?.saturating_mul(SECOND);
+    Some(entry.time..entry.time.saturating_add(length))
+}
+
+/// Rule 12.1.
+fn early_request(
+    evidence: &Evidence<'_>,
+    rejected: &Call<'_>,
+    wait: &Range<Millis>,
+) -> Option<Finding> {
+    let later = evidence.transcript.calls.iter().filter(|call| call.is_after(rejected));
+    let early = later.take_while(|call| call.time() < wait.end).find(|call| {
+        let is_too_early = call.has_weight() && call.time() + ROUNDING < wait.end;
+        call.time() > wait.start + IN_FLIGHT
+            && (is_too_early || call.response().is_some_and(is_rate_limit))
+    })?;
+    let method = &early.request.method;
+    let after = duration(early.time() - wait.start);
+    // The WebSocket API of futures has no `retryAfter`.
+    let finding = if evidence.transcript.is_socket_at(rejected.entry.connection, "/ws-fapi") {
+        let text = format!(
+            "sent {method} {after} after a rate limit, whose length this API does not tell"
+        );
+        Outcome::Unclear.because(text)
+    } else {
+        let length = duration(wait.end - wait.start);
+        Outcome::Failed
+            .because(format!("was told to wait {length}, and sent {method} after {after}"))
+    };
+    Some(finding.at(early.entry))
+}
+
+/// Rule 12.2: silence shows something only if a request was due during the wait, or if the bot has come back at its end.
+fn kept_wait(evidence: &Evidence<'_>, rejected: &Call<'_>, wait: &Range<Millis>) -> Finding {
     let length = wait.end - wait.start;
     let text = format!("sent nothing during a wait of {}", duration(length));
     if evidence.case.now < wait.end {
@@ -63,24 +84,13 @@ fn kept_wait(evidence: &Evidence<'_>, rejected: &Call<'_>, wait: Range<Millis>) 
     let usual = evidence.case.habits.silence_after(rejected);
     let mut later = evidence.transcript.calls_since(wait.start + IN_FLIGHT);
     let is_back_at_end = later.find(|call| call.has_weight()).is_some_and(|next| {
-        next.time() <= wait.end + RETURN_TIME
-            && (next.time() - wait.start).abs_diff(usual) > ROUNDING
+        let silence = next.time() - wait.start;
+        next.time() <= wait.end + RETURN_TIME && silence.abs_diff(usual) > ROUNDING
     });
     if usual + ROUNDING < length || is_back_at_end {
         return Outcome::Passed.because(text);
     }
-    let outcome = if evidence.case.now < wait.end + RETURN_TIME {
-        Outcome::Pending
-    } else {
-        Outcome::Unclear
-    };
+    let may_return = evidence.case.now < wait.end + RETURN_TIME;
+    let outcome = if may_return { Outcome::Pending } else { Outcome::Unclear };
     outcome.because(format!("{text}, but it pauses for up to {} anyway", duration(usual)))
-}
-
-/// The WebSocket API of futures has no `retryAfter`.
-fn is_on_futures_socket(evidence: &Evidence<'_>, call: &Call<'_>) -> bool {
-    evidence.case.record.iter().any(|it| {
-        it.connection == call.entry.connection
-            && matches!(&it.kind, Kind::Open { path } if path.starts_with("/ws-fapi"))
-    })
 }

@@ -12,6 +12,7 @@ use crate::record::{Entry, Kind};
 use crate::text::Millis;
 use crate::truth::{Fill, Order, Orders, has_one_account, is_final, quantity_of};
 
+pub(super) const TWO_ACCOUNTS: &str = "the record cannot tell the bot's two accounts apart";
 const NO_SUCH_ORDER: i64 = -2013;
 /// A query sees every order that was accepted this long before it, unless a rule interferes.
 const VISIBLE_AFTER: Millis = 500;
@@ -72,10 +73,11 @@ impl PositionReport<'_> {
         } else {
             ["s", "ps", "pa"]
         };
-        match self.rows.iter().find(|it| it[symbol] == key.symbol && it[side] == key.side) {
+        let would_list_it = self.is_query && self.symbol.is_none_or(|asked| asked == key.symbol);
+        match self.rows.iter().find(|row| row[symbol] == key.symbol && row[side] == key.side) {
             Some(row) => signed_amount(&row[quantity]),
-            None => (self.is_query && self.symbol.is_none_or(|it| it == key.symbol))
-                .then_some(Amount::ZERO),
+            None if would_list_it => Some(Amount::ZERO),
+            None => None,
         }
     }
 }
@@ -102,7 +104,9 @@ impl<'a> Knowledge<'a> {
         if has_one_account(orders) {
             knowledge.read_absences(transcript);
         }
-        knowledge.notices.values_mut().for_each(|all| all.sort_by_key(|it| it.entry.number));
+        for notices in knowledge.notices.values_mut() {
+            notices.sort_by_key(|notice| notice.entry.number);
+        }
         knowledge
     }
 
@@ -113,7 +117,7 @@ impl<'a> Knowledge<'a> {
     /// What the bot had been told when it sent a request.
     pub(super) fn before(&self, order: &Order, call: &Call<'_>) -> &[Notice<'a>] {
         let all = self.of(order);
-        &all[..all.partition_point(|it| it.entry.number < call.entry.number)]
+        &all[..all.partition_point(|notice| notice.entry.number < call.entry.number)]
     }
 
     fn add(&mut self, order: u64, entry: &'a Entry, source: &'a str, content: Content) {
@@ -121,11 +125,13 @@ impl<'a> Knowledge<'a> {
     }
 
     fn read(&mut self, call: &Call<'a>, transcript: &Transcript<'a>, orders: &Orders) {
-        let Some((entry, response)) = call.reply.filter(|it| it.1.delivered) else { return };
+        let Some((entry, response)) = call.reply.filter(|(_, response)| response.delivered) else {
+            return;
+        };
         let source = call.request.method.as_str();
         visit_orders(&response.body, &mut |id, fields| {
             let trade = orders.get(&id).and_then(|order| {
-                Some((order, order.fills.iter().find(|it| fields["id"] == it.trade)?))
+                Some((order, order.fills.iter().find(|fill| fields["id"] == fill.trade)?))
             });
             let content = match trade {
                 Some((order, fill)) => filled(order, fill),
@@ -141,7 +147,8 @@ impl<'a> Knowledge<'a> {
         // A resent order that is rejected as a duplicate shows that the first one is open.
         if response.message().starts_with("Duplicate order") {
             let id = call.request.param("newClientOrderId");
-            let is_first = |it: &&Order| Some(&*it.client_id) == id && it.accepted <= entry.time;
+            let is_first =
+                |order: &&Order| Some(&*order.client_id) == id && order.accepted <= entry.time;
             if let Some(first) = orders.values().rfind(is_first) {
                 self.add(first.id, entry, source, exists(&Value::Null, &Value::Null));
             }
@@ -152,45 +159,53 @@ impl<'a> Knowledge<'a> {
     fn read_absences(&mut self, transcript: &Transcript<'a>) {
         let mut later = transcript.placed.iter().peekable();
         let mut watched: Vec<&Placed<'a>> = Vec::new();
-        for call in transcript.calls.iter().filter(|it| it.request.is(Method::OpenOrders)) {
-            let Some((entry, response)) = call.reply.filter(|it| it.1.is_success()) else {
-                continue;
-            };
-            let Some(listed) = response.body.as_array() else { continue };
-            while let Some(placed) = later.next_if(|it| it.call.entry.number < call.entry.number) {
-                watched.push(placed);
-            }
-            watched.retain(|placed| {
-                let order = placed.order;
-                let is_visible = placed.call.responded().is_some_and(|it| it <= call.time())
-                    || order.accepted + VISIBLE_AFTER < call.time();
-                let is_absent = call.request.param("symbol").is_none_or(|it| it == order.symbol)
-                    && !listed.iter().any(|it| it["orderId"] == order.id);
-                if !is_visible || !is_absent {
-                    return true;
+        for query in transcript.calls.iter().filter(|call| call.request.is(Method::OpenOrders)) {
+            if let Some((entry, response)) = query.reply
+                && response.is_success()
+                && let Some(listed) = response.body.as_array()
+            {
+                while let Some(placed) = later.next_if(|placed| query.is_after(&placed.call)) {
+                    watched.push(placed);
                 }
-                let source = call.request.method.as_str();
-                if order.is_open_at(entry.time) {
-                    self.add(order.id, entry, source, Content::NotFound);
-                    return true;
-                }
-                // The absence of an order that the bot has never seen tells it nothing.
-                let is_known = self.of(order).iter().any(|it| {
-                    it.entry.number < entry.number && matches!(it.content, Content::Exists { .. })
+                watched.retain(|placed| {
+                    if !is_missing(placed, query, listed) {
+                        return true;
+                    }
+                    self.add_absence(placed.order, entry, &query.request.method);
+                    // Later lists say nothing new about a closed order.
+                    placed.order.is_open_at(entry.time)
                 });
-                if is_known {
-                    self.add(order.id, entry, source, Content::NoLongerOpen);
-                }
-                false
-            });
+            }
+        }
+    }
+
+    fn add_absence(&mut self, order: &Order, entry: &'a Entry, source: &'a str) {
+        // The absence of a closed order that the bot has never seen tells it nothing.
+        let is_known = self.of(order).iter().any(|notice| {
+            notice.entry.number < entry.number && matches!(notice.content, Content::Exists { .. })
+        });
+        if order.is_open_at(entry.time) {
+            self.add(order.id, entry, source, Content::NotFound);
+        } else if is_known {
+            self.add(order.id, entry, source, Content::NoLongerOpen);
         }
     }
 }
 
+/// Whether a list of open orders lacks an order that its query could have seen.
+fn is_missing(Placed { order, call }: &Placed<'_>, query: &Call<'_>, listed: &[Value]) -> bool {
+    let is_visible = call.responded().is_some_and(|time| time <= query.time())
+        || order.accepted + VISIBLE_AFTER < query.time();
+    is_visible
+        && query.request.param("symbol").is_none_or(|symbol| symbol == order.symbol)
+        && !listed.iter().any(|row| row["orderId"] == order.id)
+}
+
 fn position_reports<'a>(transcript: &Transcript<'a>) -> Vec<PositionReport<'a>> {
     let queries = transcript.calls.iter().filter_map(|call| {
-        let (entry, response) = call.reply.filter(|it| it.1.is_success())?;
-        let (source, body) = (call.request.method.as_str(), &response.body);
+        let (entry, response) = call.reply.filter(|(_, response)| response.is_success())?;
+        let source = call.request.method.as_str();
+        let body = &response.body;
         let (rows, symbol) = match call.request.known_method()? {
             Method::Positions => (body, call.request.param("symbol")),
             Method::AccountStatus => (&body["positions"], None),
@@ -198,12 +213,14 @@ fn position_reports<'a>(transcript: &Transcript<'a>) -> Vec<PositionReport<'a>> 
         };
         Some(PositionReport { entry, source, is_query: true, symbol, rows: rows.as_array()? })
     });
-    let events = transcript.events().filter(|it| it.1.delivered).filter_map(|(entry, event)| {
-        let (source, rows) = (event.body["e"].as_str()?, event.body["a"]["P"].as_array()?);
+    let delivered = transcript.events().filter(|(_, event)| event.delivered);
+    let events = delivered.filter_map(|(entry, event)| {
+        let source = event.body["e"].as_str()?;
+        let rows = event.body["a"]["P"].as_array()?;
         Some(PositionReport { entry, source, is_query: false, symbol: None, rows })
     });
     let mut reports = Vec::from_iter(queries.chain(events));
-    reports.sort_by_key(|it| it.entry.number);
+    reports.sort_by_key(|report| report.entry.number);
     reports
 }
 
@@ -222,12 +239,12 @@ fn exists(filled: &Value, status: &Value) -> Content {
 /// Calls `visit` with every object of a response that has an `orderId`.
 fn visit_orders(value: &Value, visit: &mut impl FnMut(u64, &Value)) {
     match value {
-        Value::Array(items) => items.iter().for_each(|it| visit_orders(it, visit)),
+        Value::Array(items) => items.iter().for_each(|item| visit_orders(item, visit)),
         Value::Object(fields) => {
             if let Some(id) = value["orderId"].as_u64() {
                 visit(id, value);
             }
-            fields.values().for_each(|it| visit_orders(it, visit));
+            fields.values().for_each(|field| visit_orders(field, visit));
         }
         _ => {}
     }

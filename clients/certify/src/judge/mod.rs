@@ -1,4 +1,5 @@
-//! The judge: a pure function of a run with a fault, and of control runs without it.
+//! The judge: a pure function of a run with a fault, and of control runs without it. The numbers of sections and
+//! rules are those of docs/internals/rules-certify.md.
 //!
 //! `twice`, `stuck`, `unprotected` and `stale` compare the bot's account in these runs. The other checks read the
 //! record, because their mistakes do not show in the account within a short run.
@@ -9,16 +10,22 @@
 mod blind;
 mod case;
 mod control;
-mod futures;
+mod deaf;
+mod evidence;
+mod gap;
+mod ghost;
 mod habits;
 mod hammer;
 mod knowledge;
-mod orders;
+mod orphan;
+mod overdraw;
+mod percent;
+mod phantom;
 mod process;
 mod resend;
+mod rounded;
 mod stale;
 mod storm;
-mod streams;
 mod stuck;
 #[cfg(test)]
 mod tests;
@@ -26,13 +33,15 @@ mod trace;
 pub(crate) mod transcript;
 mod twice;
 mod unprotected;
+mod wallet;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use case::Evidence;
 pub use case::{Belief, Case, Check, Facts, Finding, Gap, Outcome, PriceMove};
 use cli_support::text::count;
 pub use control::TIMING_NOISE;
+use evidence::Evidence;
 pub use habits::Habits;
 pub use trace::{MarketStep, Trace};
 use transcript::Transcript;
@@ -49,23 +58,23 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
     let run = |check| match check {
         Check::Twice => twice::twice(evidence),
         Check::Blind => blind::blind(evidence),
-        Check::Orphan => orders::orphan(evidence),
-        Check::Ghost => orders::ghost(evidence),
+        Check::Orphan => orphan::orphan(evidence),
+        Check::Ghost => ghost::ghost(evidence),
         Check::Hammer => hammer::hammer(evidence),
         Check::Storm => storm::storm(evidence),
-        Check::Deaf => streams::deaf(evidence),
-        Check::Gap => streams::gap(evidence),
+        Check::Deaf => deaf::deaf(evidence),
+        Check::Gap => gap::gap(evidence),
         Check::Resend => resend::resend(evidence),
         Check::Stale => stale::stale(evidence),
-        Check::Overdraw => orders::overdraw(evidence),
-        Check::Rounded => orders::rounded(evidence),
+        Check::Overdraw => overdraw::overdraw(evidence),
+        Check::Rounded => rounded::rounded(evidence),
         Check::Stuck => stuck::stuck(evidence),
         Check::Exit => process::exit(evidence),
         Check::Belief => process::belief(evidence),
         Check::Unprotected => unprotected::unprotected(evidence),
-        Check::Phantom => futures::phantom(evidence),
-        Check::Wallet => futures::wallet(evidence),
-        Check::Expired => futures::expired(evidence),
+        Check::Phantom => phantom::phantom(evidence),
+        Check::Wallet => wallet::wallet(evidence),
+        Check::Expired => deaf::expired(evidence),
     };
     checks.iter().map(|&check| (check, run(check))).collect()
 }
@@ -87,7 +96,7 @@ pub fn rejections(record: &[Entry]) -> Vec<String> {
         *counts.entry(text).or_default() += 1;
     }
     let mut counts = Vec::from_iter(counts);
-    counts.sort_by_key(|it| usize::MAX - it.1);
+    counts.sort_by_key(|(_, times)| Reverse(*times));
     let line = |(text, times): &(String, usize)| format!("{text} ({})", count(*times, "time"));
     counts.iter().take(REJECTIONS_MAX).map(line).collect()
 }

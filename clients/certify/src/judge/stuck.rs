@@ -1,18 +1,26 @@
-//! The check `stuck`: after the fault, the bot no longer does what it does in the control runs.
+//! The check `stuck`: after the fault, the bot no longer does what it does in the control runs (section 4).
 
 use std::collections::BTreeSet;
 
 use cli_support::text::{count, decimal};
-use protocol::Amount;
+use protocol::{Amount, Side};
 
-use super::case::{Evidence, Finding, Outcome};
+use super::case::{Finding, Outcome};
 use super::control::{Comparison, NO_CONTROL, OTHER_FILLS, TIMING_NOISE, Window, longest};
+use super::evidence::Evidence;
+use super::percent::Percent;
 use super::trace::{State, Trace, Units};
 use crate::positions::PositionKey;
 use crate::text::{Millis, duration};
 
 /// A bot that places no order for this long gets the next market step, to which it may still react.
 const NEXT_STEP_AFTER: Millis = 6_000;
+/// The fault may cost a bot one of its cycles, so a position may last this much of the usual time.
+const HOLDING_TIME_MAX: Percent = Percent(200);
+/// Requests in this first part of the time since the fault may be the last of a bot that then stops.
+const EARLY_PART: Percent = Percent(50);
+/// A control run shows that a request is due if it still sends some after this share of the patience.
+const DUE_PART: Percent = Percent(50);
 
 /// The end of a run, and the parts of the control runs that correspond to it.
 struct Recovery<'a> {
@@ -25,60 +33,95 @@ struct Recovery<'a> {
     since: Millis,
 }
 
+/// The run has offered less on one side than every control run.
+struct Shortfall<'a> {
+    key: &'a PositionKey,
+    found: Units,
+    usual: Units,
+}
+
 pub(super) fn stuck(evidence: &Evidence<'_>) -> Finding {
-    let (run, windows) = (evidence.case.trace, evidence.comparison.last_windows());
-    let Some(steps) = windows.first().map(|it| it.steps) else {
+    let run = evidence.case.trace;
+    let windows = evidence.comparison.last_windows();
+    let Some(steps) = windows.first().map(|window| window.steps) else {
         return Outcome::Unclear.because(NO_CONTROL);
     };
     let since = evidence.case.over.max(run.stage(steps).start);
     let recovery = Recovery { evidence, run, windows, steps, since };
     let mut findings = Vec::from_iter(recovery.silence());
-    for key in run.states.keys().filter(|_| steps == run.steps.len()) {
-        findings.extend(recovery.missing_exit(key));
-        findings.extend(recovery.unclosed_position(key));
+    if recovery.shares_all_steps() {
+        for key in run.states.keys() {
+            findings.extend(recovery.missing_exit(key));
+            findings.extend(recovery.unclosed_position(key));
+        }
     }
-    findings.extend(recovery.missing_orders());
+    if !recovery.is_next_step_due() {
+        let missing = recovery.no_more_orders().or_else(|| recovery.lost_order_not_replaced());
+        findings.extend(missing.map(|finding| evidence.after_patience(since, finding)));
+    }
     findings.push(recovery.activity());
     Finding::worst(findings, "")
 }
 
 /// The filled quantity and that of the open orders other than stops.
-fn offered(state: &State, is_buy: bool) -> Units {
-    state.side(is_buy).filled + state.side(is_buy).others
+fn offered(state: &State, side: Side) -> Units {
+    state.of(side).filled + state.of(side).others
+}
+
+/// Whether it has a request that is no reaction to a market step, later than this after its start.
+fn has_scheduled_request(control: &Trace, after: Millis) -> bool {
+    control.requests.iter().any(|&time| {
+        let last_step = control.stage(control.steps_at(time)).start;
+        time > control.start + after && time > last_step + TIMING_NOISE
+    })
 }
 
 impl Recovery<'_> {
-    fn keys(&self) -> BTreeSet<&PositionKey> {
-        self.windows.iter().flat_map(|it| it.control.states.keys()).collect()
+    fn shares_all_steps(&self) -> bool {
+        self.steps == self.run.steps.len()
     }
 
-    /// The most that the run has offered on a side, and the least of the control runs, if that is more.
-    fn shortfall(&self, key: &PositionKey, is_buy: bool) -> Option<(Units, Units)> {
-        let usual = self.windows.iter().map(|it| offered(&it.last_state(key), is_buy)).min()?;
+    fn usual_keys(&self) -> BTreeSet<&PositionKey> {
+        self.windows.iter().flat_map(|window| window.control.states.keys()).collect()
+    }
+
+    fn shortfall<'k>(&self, key: &'k PositionKey, side: Side) -> Option<Shortfall<'k>> {
+        let usual =
+            self.windows.iter().map(|window| offered(&window.last_state(key), side)).min()?;
         let states = self.run.during(key, self.since..Millis::MAX).iter();
-        let found = states.map(|it| offered(it, is_buy)).max().unwrap_or(0);
-        self.evidence.comparison.exceeds(key, usual, found).then_some((found, usual))
+        let found = states.map(|state| offered(state, side)).max().unwrap_or(0);
+        self.evidence.comparison.exceeds(key, usual, found).then_some(Shortfall {
+            key,
+            found,
+            usual,
+        })
+    }
+
+    fn any_shortfall(&self) -> Option<Shortfall<'_>> {
+        let mut keys = self.usual_keys().into_iter();
+        keys.find_map(|key| self.shortfall(key, Side::Buy).or(self.shortfall(key, Side::Sell)))
     }
 
     fn doubt(&self) -> Option<&'static str> {
         let has_same_fills = |window: &Window<'_>| {
-            self.keys().into_iter().all(|key| {
+            self.usual_keys().into_iter().all(|key| {
                 let own = self.run.before(key, self.run.stage(self.steps).end);
                 Comparison::fill_difference(&own, &window.last_state(key))
                     <= self.evidence.comparison.tolerance(key)
             })
         };
-        (!self.windows.iter().any(has_same_fills)).then_some(OTHER_FILLS)
+        if self.windows.iter().any(has_same_fills) { None } else { Some(OTHER_FILLS) }
     }
 
-    /// The bot sends nothing at all, as when its thread has died.
+    /// Rule 4.1: the bot sends nothing at all, as when its thread has died.
     fn silence(&self) -> Option<Finding> {
         let over = self.evidence.case.over;
-        let is_due = self.windows.iter().all(|it| it.continues(&it.control.requests));
         // A bot that has finished its work earlier than in the control runs has nothing left to ask.
-        let is_behind =
-            self.windows.iter().all(|it| it.control.requests.len() > self.run.requests.len());
-        if !is_due || !is_behind || self.run.requests.last() > Some(&over) {
+        let is_due = self.windows.iter().all(|window| {
+            let usual = &window.control.requests;
+            window.continues(usual) && usual.len() > self.run.requests.len()
+        });
+        if !is_due || self.run.requests.last() > Some(&over) {
             return None;
         }
         let time = duration(self.evidence.since(over));
@@ -88,69 +131,77 @@ impl Recovery<'_> {
         Some(self.evidence.after_patience(over, Outcome::Failed.because(text)))
     }
 
-    /// The bot has the same entries as in the control runs, but not their exits.
+    /// Rule 4.2: the bot has the same entries as in the control runs, but not their exits.
     fn missing_exit(&self, key: &PositionKey) -> Option<Finding> {
-        let (evidence, last) = (self.evidence, self.run.before(key, Millis::MAX));
-        let (size, is_long) = (last.position().abs(), last.position() > 0);
-        let (found, usual) = self.shortfall(key, !is_long)?;
-        let has_entered_more = |it: &Window<'_>| {
-            evidence.comparison.exceeds(
-                key,
-                it.last_state(key).side(is_long).filled,
-                last.side(is_long).filled,
-            )
-        };
-        // A bot that has closed a position since then is only at another point of its cycle.
-        let tolerance = evidence.comparison.tolerance(key);
-        let mut held = self.run.periods(key, |it| it.position().abs() > tolerance).into_iter();
-        let has_closed = held.any(|it| {
-            it.end > self.since
-                && it.end < self.run.end
-                && self.run.orders.iter().any(|time| (self.since..=it.end).contains(time))
+        let evidence = self.evidence;
+        let last = self.run.before(key, Millis::MAX);
+        if last.position().abs() <= evidence.comparison.tolerance(key) {
+            return None;
+        }
+        let exit = last.exit_side();
+        let entry = exit.opposite();
+        let Shortfall { found, usual, .. } = self.shortfall(key, exit)?;
+        let has_entered_less = self.windows.iter().any(|window| {
+            let usual = window.last_state(key).of(entry).filled;
+            evidence.comparison.exceeds(key, usual, last.of(entry).filled)
         });
-        if size <= tolerance || has_closed || self.windows.iter().any(has_entered_more) {
+        if has_entered_less || self.has_closed_a_position(key) {
             return None;
         }
         let text = format!(
             "{}, and has {} {}; without the fault, {}",
             self.position_text(key, &last),
-            if is_long { "sold or offered" } else { "bought or bid for" },
+            if exit == Side::Sell { "sold or offered" } else { "bought or bid for" },
             decimal(Amount(found)),
             decimal(Amount(usual))
         );
-        let has_added = found > offered(&self.run.before(key, self.since), !is_long);
+        let has_added = found > offered(&self.run.before(key, self.since), exit);
         let doubt =
             self.doubt().or(has_added.then_some("it may have left out an order on purpose"));
         Some(evidence.after_patience(self.since, evidence.difference(&text, doubt)))
     }
 
-    /// The bot closes its positions in the control runs, but has had one ever since the fault.
+    /// A bot that has done so since the fault is only at another point of its cycle.
+    fn has_closed_a_position(&self, key: &PositionKey) -> bool {
+        let tolerance = self.evidence.comparison.tolerance(key);
+        self.run.periods(key, |state| state.position().abs() > tolerance).iter().any(|held| {
+            held.end > self.since
+                && held.end < self.run.end
+                && self.run.orders.iter().any(|time| (self.since..=held.end).contains(time))
+        })
+    }
+
+    /// Rule 4.3: the bot closes its positions in the control runs, but has had one ever since the fault.
     fn unclosed_position(&self, key: &PositionKey) -> Option<Finding> {
-        let (evidence, last) = (self.evidence, self.run.before(key, self.run.end));
+        let evidence = self.evidence;
+        let last = self.run.before(key, self.run.end);
         let tolerance = evidence.comparison.tolerance(key);
-        let holds = |it: &State| it.position() * last.position().signum() > tolerance;
-        let held = self.run.periods(key, holds).pop().filter(|it| it.end == self.run.end)?;
+        let holds = |state: &State| state.position() * last.position().signum() > tolerance;
+        let held = self.run.final_period(key, holds)?;
         let closes_by_itself = |window: &Window<'_>| {
-            let mut changes = window.control.during(key, window.time.clone()).windows(2);
-            changes.any(|it| {
-                holds(&it[0]) && !holds(&it[1]) && Comparison::fill_difference(&it[0], &it[1]) == 0
+            let states = window.control.during(key, window.time.clone());
+            states.iter().zip(states.iter().skip(1)).any(|(before, after)| {
+                holds(before) && !holds(after) && Comparison::fill_difference(before, after) == 0
             })
         };
-        if held.start > self.since.max(evidence.settled)
-            || !self.windows.iter().all(closes_by_itself)
-        {
+        let is_new = held.start > self.since.max(evidence.settled);
+        if is_new || !self.windows.iter().all(closes_by_itself) {
             return None;
         }
-        let usual = longest(self.windows.iter().flat_map(|it| it.control.periods(key, holds)));
+        let usual =
+            longest(self.windows.iter().flat_map(|window| window.control.periods(key, holds)));
+        let length = held.end - held.start;
         let text = format!(
             "still {} after {}; without the fault, it closes a position within {}",
             self.position_text(key, &last),
-            duration(held.end - held.start),
+            duration(length),
             duration(usual)
         );
         let finding = evidence.after_patience(self.since, evidence.difference(&text, self.doubt()));
-        (finding.outcome == Outcome::Pending || held.end - held.start > 2 * usual)
-            .then_some(finding)
+        if finding.outcome != Outcome::Pending && length <= HOLDING_TIME_MAX.of(usual) {
+            return None;
+        }
+        Some(finding)
     }
 
     fn position_text(&self, key: &PositionKey, state: &State) -> String {
@@ -158,116 +209,141 @@ impl Recovery<'_> {
         format!("{verb} {}", self.evidence.quantity(key, state.position().abs()))
     }
 
-    /// The bot places no more orders, or goes on without one that the fault has lost.
-    fn missing_orders(&self) -> Option<Finding> {
-        let (evidence, own) = (self.evidence, &self.run.orders);
-        let mut sides = self.keys().into_iter().flat_map(|key| [(key, true), (key, false)]);
-        let shortfall = sides.find_map(|(key, is_buy)| Some((key, self.shortfall(key, is_buy)?)));
-        let in_stage = own.iter().filter(|it| **it >= self.run.stage(self.steps).start).count();
-        let placed = |it: &Window<'_>| {
-            it.control.orders.iter().filter(|time| it.time.contains(time)).count()
+    /// Rule 4.4: the bot places no more orders.
+    fn no_more_orders(&self) -> Option<Finding> {
+        let own = &self.run.orders;
+        let last_step = self.run.stage(self.steps).start;
+        let placed = own.iter().filter(|time| **time >= last_step).count();
+        let placed_in = |window: &Window<'_>| {
+            window.control.orders.iter().filter(|time| window.time.contains(time)).count()
         };
-        let keeps_ordering = self.windows.iter().all(|it| {
-            it.continues(&it.control.orders)
-                && placed(it) > in_stage
-                && it.control.orders.len() > own.len()
+        let usual = self.windows.iter().map(placed_in).min()?;
+        if usual <= placed || own.last() > Some(&self.since) {
+            return None;
+        }
+        let keeps_ordering = self.windows.iter().all(|window| {
+            window.continues(&window.control.orders) && window.control.orders.len() > own.len()
         });
-        let usual = self.windows.iter().map(placed).min()?;
-        let is_due = keeps_ordering || shortfall.is_some() && usual > in_stage;
-        let finding = if is_due && own.last() <= Some(&self.since) {
-            let text = format!(
-                "placed no order in the last {}; without the fault, at least {} more",
-                duration(evidence.since(self.since)),
-                count(usual - in_stage, "order")
-            );
-            match self.doubt() {
-                None if keeps_ordering => Outcome::Failed.because(text),
-                doubt => evidence.difference(&text, doubt),
-            }
-        } else {
-            let ((key, (found, usual)), lost) = (shortfall?, evidence.lost_orders().next()?);
-            let (found, usual) = (evidence.quantity(key, found), decimal(Amount(usual)));
-            let text = format!(
-                "did not replace a lost order, and has ordered {found}; without the fault, {usual}"
-            );
-            let mut later = evidence.transcript.calls_since(lost.time());
-            let name = lost.request.param("newClientOrderId");
-            if name.is_some() && later.any(|it| it.request.client_order_id() == name) {
-                return None;
-            }
-            Outcome::Unclear.because(text).at(lost.entry)
-        };
-        let has_waited = evidence.since(self.since.max(evidence.settled))
-            >= NEXT_STEP_AFTER + evidence.case.habits.pause;
-        (!evidence.case.has_more_steps || !has_waited)
-            .then(|| evidence.after_patience(self.since, finding))
+        if !keeps_ordering && self.any_shortfall().is_none() {
+            return None;
+        }
+        let text = format!(
+            "placed no order in the last {}; without the fault, at least {} more",
+            duration(self.evidence.since(self.since)),
+            count(usual - placed, "order")
+        );
+        // The control runs need not agree on quantities to show that orders go on.
+        if keeps_ordering && self.doubt().is_none() {
+            return Some(Outcome::Failed.because(text));
+        }
+        Some(self.evidence.difference(&text, self.doubt()))
     }
 
-    /// The finding for a silent bot, which may only have a slow schedule.
-    fn inactivity(&self) -> Finding {
-        let (evidence, over) = (self.evidence, self.evidence.case.over);
-        // The requests that are no reaction to a market step, from this long after the start.
-        let has_scheduled = |control: &Trace, from: Millis| {
-            let is_scheduled =
-                |time: Millis| time > control.stage(control.steps_at(time)).start + TIMING_NOISE;
-            control.requests.iter().any(|it| *it > control.start + from && is_scheduled(*it))
+    /// Rule 4.5: the bot goes on without an order that the fault has lost.
+    fn lost_order_not_replaced(&self) -> Option<Finding> {
+        let Shortfall { key, found, usual } = self.any_shortfall()?;
+        let lost = self.evidence.lost_orders().next()?;
+        let mut later = self.evidence.transcript.calls_since(lost.time());
+        if let Some(name) = lost.request.param("newClientOrderId")
+            && later.any(|call| call.request.client_order_id() == Some(name))
+        {
+            return None;
+        }
+        let text = format!(
+            "did not replace a lost order, and has ordered {}; without the fault, {}",
+            self.evidence.quantity(key, found),
+            decimal(Amount(usual))
+        );
+        Some(Outcome::Unclear.because(text).at(lost.entry))
+    }
+
+    /// Rule 4.6.
+    fn is_next_step_due(&self) -> bool {
+        let case = &self.evidence.case;
+        let waited = self.evidence.since(self.since.max(self.evidence.settled));
+        case.has_more_steps && waited >= NEXT_STEP_AFTER + case.habits.pause
+    }
+
+    /// Rule 4.7: the evidence that the bot still works.
+    fn activity(&self) -> Finding {
+        let over = self.evidence.case.over;
+        let first_after = |times: &[Millis]| {
+            times.iter().find(|time| **time > over).map(|time| duration(time - over))
         };
+        if let Some(time) = first_after(&self.run.orders) {
+            return Outcome::Passed.because(format!("traded again {time} after the fault"));
+        }
+        if let Some(time) = first_after(&self.run.requests) {
+            let text = format!("was back {time} after the fault, and no order is missing");
+            return Outcome::Passed.because(text);
+        }
+        if self.usual_keys().is_empty() {
+            return Outcome::NotTried.because("the bot places no orders");
+        }
+        self.waits_for_events()
+            .or_else(|| self.only_reads_the_market())
+            .unwrap_or_else(|| self.inactivity())
+    }
+
+    /// Whether any control run has a scheduled request, later than this after its start.
+    fn has_schedule_after(&self, time: Millis) -> bool {
+        self.evidence.case.controls.iter().any(|control| has_scheduled_request(control, time))
+    }
+
+    fn has_sent_after(&self, time: Millis) -> bool {
+        self.evidence.transcript.calls.iter().any(|call| call.time() > time)
+    }
+
+    /// Rule 4.8.
+    fn waits_for_events(&self) -> Option<Finding> {
+        let case = &self.evidence.case;
         // On simulated time, a reaction can have the time of the fault.
-        let first_hit = evidence.case.record.iter().find(|entry| entry.rule().is_some());
-        let has_reacted = evidence.transcript.calls.iter().any(|call| {
+        let first_hit = case.record.iter().find(|entry| entry.rule().is_some());
+        let has_reacted = self.evidence.transcript.calls.iter().any(|call| {
             let is_after_hit = first_hit.is_some_and(|hit| hit.number < call.entry.number);
             call.is_success()
                 && call.request.is_signed()
-                && (is_after_hit || call.time() > evidence.case.began)
+                && (is_after_hit || call.time() > case.began)
         });
-        if has_reacted && !evidence.case.controls.iter().any(|control| has_scheduled(control, 0)) {
-            let text =
-                "has the same orders as without the fault, and waits for events as it does there";
-            return Outcome::Passed.because(text);
+        if !has_reacted || self.has_schedule_after(0) {
+            return None;
         }
-        let has_sent_after =
-            |time: Millis| evidence.transcript.calls_since(time.saturating_add(1)).next().is_some();
-        let keeps_reading = has_sent_after(over + evidence.since(over) / 2);
-        let is_due = |control: &Trace| has_scheduled(control, over.saturating_sub(self.run.start));
-        if keeps_reading && !evidence.case.controls.iter().any(|control| is_due(control)) {
-            let text = "the bot only read the market after the fault, as it does without one";
-            return evidence.after_patience(over, Outcome::NotTried.because(text));
-        }
-        let text = format!(
-            "the bot sent nothing{} in the {} after the fault",
-            if has_sent_after(over) { " about its account" } else { "" },
-            duration(evidence.since(over))
-        );
-        let late = over.saturating_sub(self.run.start) + evidence.case.patience / 2;
-        let finding = if self.steps == self.run.steps.len()
-            && self.windows.iter().any(|it| has_scheduled(it.control, late))
-        {
-            evidence.difference(&format!("{text}; without it, the bot keeps working"), self.doubt())
-        } else {
-            Outcome::Unclear.because(format!("{text}, so it may have stopped"))
-        };
-        match evidence.case.controls.iter().any(|it| has_scheduled(it, 0)) {
-            true => evidence.after_patience(over, finding),
-            false => evidence.lacking(over, finding.evidence),
-        }
+        let text =
+            "has the same orders as without the fault, and waits for events as it does there";
+        Some(Outcome::Passed.because(text))
     }
 
-    /// The evidence that the bot still works.
-    fn activity(&self) -> Finding {
-        let case = &self.evidence.case;
-        let first_after = |times: &[Millis]| {
-            times.iter().find(|it| **it > case.over).map(|it| duration(it - case.over))
-        };
-        match (first_after(&self.run.orders), first_after(&self.run.requests)) {
-            (Some(time), _) => {
-                Outcome::Passed.because(format!("traded again {time} after the fault"))
-            }
-            (None, Some(time)) => Outcome::Passed
-                .because(format!("was back {time} after the fault, and no order is missing")),
-            (None, None) if self.keys().is_empty() => {
-                Outcome::NotTried.because("the bot places no orders")
-            }
-            (None, None) => self.inactivity(),
+    /// Rule 4.9.
+    fn only_reads_the_market(&self) -> Option<Finding> {
+        let over = self.evidence.case.over;
+        let keeps_reading = self.has_sent_after(over + EARLY_PART.of(self.evidence.since(over)));
+        if !keeps_reading || self.has_schedule_after(over.saturating_sub(self.run.start)) {
+            return None;
+        }
+        let text = "the bot only read the market after the fault, as it does without one";
+        Some(self.evidence.after_patience(over, Outcome::NotTried.because(text)))
+    }
+
+    /// Rule 4.10: the finding for a silent bot, which may only have a slow schedule.
+    fn inactivity(&self) -> Finding {
+        let evidence = self.evidence;
+        let over = evidence.case.over;
+        let text = format!(
+            "the bot sent nothing{} in the {} after the fault",
+            if self.has_sent_after(over) { " about its account" } else { "" },
+            duration(evidence.since(over))
+        );
+        let late = over.saturating_sub(self.run.start) + DUE_PART.of(evidence.case.patience);
+        let is_due = self.windows.iter().any(|window| has_scheduled_request(window.control, late));
+        if is_due && self.shares_all_steps() {
+            let text = format!("{text}; without it, the bot keeps working");
+            return evidence.after_patience(over, evidence.difference(&text, self.doubt()));
+        }
+        let text = format!("{text}, so it may have stopped");
+        if self.has_schedule_after(0) {
+            evidence.after_patience(over, Outcome::Unclear.because(text))
+        } else {
+            evidence.lacking(over, text)
         }
     }
 }

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use protocol::{Price, Quantity};
+use protocol::{Price, Quantity, Side};
 use serde::{Deserialize, Serialize};
 
 use super::transcript::{Call, Transcript};
 use crate::positions::{ConditionalOrder, ConditionalOrders, PositionKey};
 use crate::record::Entry;
 use crate::text::Millis;
-use crate::truth::{Order, Orders};
+use crate::truth::{Order, Orders, side_of};
 
 /// A quantity in units of 10^-8, which may be negative.
 pub(crate) type Units = i128;
@@ -29,7 +29,7 @@ pub enum MarketStep {
 
 /// The buy orders or the sell orders of one symbol at one time.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
-pub(crate) struct Side {
+pub(crate) struct SideState {
     /// Since the start of the run.
     pub(super) filled: Units,
     /// The part of `filled` that other traders took from resting orders.
@@ -49,32 +49,41 @@ pub(crate) struct Side {
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(crate) struct State {
     pub(super) time: Millis,
-    /// By `is_buy`.
-    sides: [Side; 2],
+    /// The sell side, and then the buy side.
+    sides: [SideState; 2],
 }
 
 impl State {
-    pub(super) fn side(&self, is_buy: bool) -> &Side {
-        &self.sides[usize::from(is_buy)]
+    pub(super) fn of(&self, side: Side) -> &SideState {
+        &self.sides[usize::from(side == Side::Buy)]
+    }
+
+    fn of_mut(&mut self, side: Side) -> &mut SideState {
+        &mut self.sides[usize::from(side == Side::Buy)]
     }
 
     /// What the bot has bought less what it has sold, also on spot.
     pub(crate) fn position(&self) -> Units {
-        self.side(true).filled - self.side(false).filled
+        self.of(Side::Buy).filled - self.of(Side::Sell).filled
+    }
+
+    /// The side of the orders that reduce the position.
+    pub(super) fn exit_side(&self) -> Side {
+        if self.position() < 0 { Side::Buy } else { Side::Sell }
     }
 
     /// The size of the long or short position if all open orders of that side were filled.
-    pub(super) fn exposure(&self, is_buy: bool) -> Units {
-        self.ordered(is_buy) - self.side(!is_buy).filled
+    pub(super) fn exposure(&self, side: Side) -> Units {
+        self.ordered(side) - self.of(side.opposite()).filled
     }
 
     /// The open plus the filled quantity.
-    pub(super) fn ordered(&self, is_buy: bool) -> Units {
-        self.side(is_buy).filled + self.open(is_buy)
+    pub(super) fn ordered(&self, side: Side) -> Units {
+        self.of(side).filled + self.open(side)
     }
 
-    pub(super) fn open(&self, is_buy: bool) -> Units {
-        self.side(is_buy).open
+    pub(super) fn open(&self, side: Side) -> Units {
+        self.of(side).open
     }
 }
 
@@ -108,52 +117,48 @@ impl Trace {
     ) -> Trace {
         let calls = Transcript::new(record, orders).calls;
         let times = |is_wanted: &dyn Fn(&Call<'_>) -> bool| {
-            calls.iter().filter(|it| is_wanted(it)).map(Call::time).collect()
+            calls.iter().filter(|call| is_wanted(call)).map(Call::time).collect()
         };
-        let sent = calls.iter().filter(|it| it.request.sends_order());
+        let sent = calls.iter().filter(|call| call.request.sends_order());
         let start = sent.clone().next().or(calls.first()).map_or(end, Call::time);
-        let first_sizes =
-            sent.take_while(|it| it.time() < start + FIRST_DECISION).filter_map(|it| {
-                let size = it.request.param("quantity").or(it.request.param("quoteOrderQty"))?;
-                Some(Quantity::parse(size).ok()?.0)
-            });
-        let is_private = |it: &Call<'_>| it.request.is_signed() || it.request.is_fix();
+        let first_decision = sent.take_while(|call| call.time() < start + FIRST_DECISION);
         let has_private = calls.iter().any(is_private);
-        let is_answered = |it: &Call<'_>| {
-            it.is_success()
-                || it.error().and_then(|it| it.code()).is_some_and(|it| UNKNOWN_ORDER.contains(&it))
-        };
-
-        let mut by_key: BTreeMap<PositionKey, (Vec<&Order>, Vec<&ConditionalOrder>)> =
-            BTreeMap::new();
-        orders.values().for_each(|it| by_key.entry(PositionKey::of(it)).or_default().0.push(it));
-        conditional_orders
-            .values()
-            .for_each(|it| by_key.entry(it.key.clone()).or_default().1.push(it));
-        let smallest_order = by_key.iter().filter_map(|(key, (orders, _))| {
-            let sizes = orders.iter().map(|it| it.quantity.max(it.filled()).0);
-            Some((key.clone(), sizes.filter(|it| *it > 0).min()?.into()))
-        });
-        Trace {
+        let mut trace = Trace {
             start,
             end,
             steps: steps.to_vec(),
-            states: by_key.iter().map(|(key, it)| (key.clone(), states(&it.0, &it.1))).collect(),
-            smallest_order: smallest_order.collect(),
-            first_sizes: first_sizes.collect(),
-            orders: times(&|it| it.is_executed && it.request.sends_order()),
-            cancels: times(&|it| {
-                it.is_executed && (it.request.cancels_order() || it.request.amends_order())
+            first_sizes: first_decision.filter_map(requested_size).collect(),
+            orders: times(&|call| call.is_executed && call.request.sends_order()),
+            cancels: times(&|call| {
+                call.is_executed && (call.request.cancels_order() || call.request.amends_order())
             }),
-            requests: times(&|it| is_answered(it) && (is_private(it) || !has_private)),
+            requests: times(&|call| is_answered(call) && (is_private(call) || !has_private)),
+            ..Trace::default()
+        };
+
+        let mut by_key: BTreeMap<PositionKey, PositionOrders<'_>> = BTreeMap::new();
+        for order in orders.values() {
+            by_key.entry(PositionKey::of(order)).or_default().plain.push(order);
         }
+        for order in conditional_orders.values() {
+            by_key.entry(order.key.clone()).or_default().conditional.push(order);
+        }
+        for (key, orders) in by_key {
+            trace.smallest_order.extend(orders.smallest_size().map(|size| (key.clone(), size)));
+            trace.states.insert(key, orders.states());
+        }
+        trace
     }
 
     /// The states that applied at some moment of this time.
     pub(super) fn during(&self, key: &PositionKey, time: Range<Millis>) -> &[State] {
         let all = self.states.get(key).map_or(&[][..], Vec::as_slice);
-        let earlier = &all[..all.partition_point(|it| it.time < time.end)];
-        &earlier[earlier.partition_point(|it| it.time <= time.start).saturating_sub(1)..]
+        let earlier = &all[..all.partition_point(|state| state.time < time.end)];
+        &earlier[earlier.partition_point(|state| state.time <= time.start).saturating_sub(1)..]
+    }
+
+    pub(super) fn states_of(&self, key: &PositionKey) -> &[State] {
+        self.during(key, 0..self.end)
     }
 
     /// The state just before this time.
@@ -167,102 +172,164 @@ impl Trace {
         key: &PositionKey,
         is_true: impl Fn(&State) -> bool,
     ) -> Vec<Range<Millis>> {
-        let (mut periods, mut since) = (Vec::new(), None);
-        for state in self.during(key, 0..self.end) {
-            match is_true(state) {
-                true => since = since.or(Some(state.time)),
-                false => periods.extend(since.take().map(|it| it..state.time)),
+        let mut periods = Vec::new();
+        let mut since = None;
+        for state in self.states_of(key) {
+            if is_true(state) {
+                since.get_or_insert(state.time);
+            } else if let Some(start) = since.take() {
+                periods.push(start..state.time);
             }
         }
-        periods.extend(since.map(|it| it..self.end));
+        periods.extend(since.map(|start| start..self.end));
         periods
+    }
+
+    /// The period that ends with the run, if the condition is still true then.
+    pub(super) fn final_period(
+        &self,
+        key: &PositionKey,
+        is_true: impl Fn(&State) -> bool,
+    ) -> Option<Range<Millis>> {
+        self.periods(key, is_true).pop().filter(|period| period.end == self.end)
     }
 
     /// The number of market steps up to this time.
     pub(super) fn steps_at(&self, time: Millis) -> usize {
-        self.steps.partition_point(|it| it.0 <= time)
+        self.steps.partition_point(|(step, _)| *step <= time)
     }
 
     /// The time in which exactly this many market steps were done.
     pub(crate) fn stage(&self, steps: usize) -> Range<Millis> {
-        let from = self.steps[..steps].last().map_or(self.start, |it| it.0);
-        from..self.steps.get(steps).map_or(self.end, |it| it.0)
+        let from = self.steps[..steps].last().map_or(self.start, |(time, _)| *time);
+        from..self.steps.get(steps).map_or(self.end, |(time, _)| *time)
     }
 }
 
-/// Changes within one millisecond are applied together, so a replaced order never counts twice.
-fn states(orders: &[&Order], conditional_orders: &[&ConditionalOrder]) -> Vec<State> {
-    let mut changes: BTreeMap<Millis, BTreeMap<u64, &Order>> = BTreeMap::new();
-    for order in orders {
-        let later =
-            order.fills.iter().map(|it| it.time).chain(order.amendments.iter().map(|it| it.0));
-        for time in later.chain([order.accepted]).chain(order.closed) {
-            changes.entry(time).or_default().insert(order.id, order);
-        }
-    }
-    let end_of = |it: &ConditionalOrder| it.ended.as_ref().map(|it| it.0);
-    for time in conditional_orders.iter().flat_map(|it| [Some(it.accepted), end_of(it)]).flatten() {
-        changes.entry(time).or_default();
-    }
-
-    let (mut fills, mut open, mut states) = (State::default(), BTreeMap::new(), Vec::new());
-    for (time, changed) in changes {
-        for order in changed.values() {
-            let new = order.fills.iter().filter(|it| it.time == time);
-            let quantity: Units = new.map(|it| Units::from(it.quantity.0)).sum();
-            let side = &mut fills.sides[usize::from(order.is_buy)];
-            side.filled += quantity;
-            side.passive += if time > order.accepted { quantity } else { 0 };
-        }
-        open.extend(changed);
-        open.retain(|_, it| it.is_open_at(time));
-        let mut state = State { time, ..fills };
-        add_orders(&mut state, open.values().copied());
-        let is_waiting =
-            |it: &ConditionalOrder| it.accepted <= time && end_of(it).is_none_or(|end| end > time);
-        for order in conditional_orders.iter().filter(|it| is_waiting(it)) {
-            let quantity = if order.quantity.is_zero() {
-                state.position().abs()
-            } else {
-                order.quantity.0.into()
-            };
-            let side = &mut state.sides[usize::from(order.is_buy)];
-            side.add(quantity, order.kind.contains("STOP"), order.is_reduce_only);
-        }
-        states.push(state);
-    }
-    states
+fn is_private(call: &Call<'_>) -> bool {
+    call.request.is_signed() || call.request.is_fix()
 }
 
-fn add_orders<'a>(state: &mut State, open: impl Iterator<Item = &'a Order>) {
-    let mut lists = BTreeMap::new();
-    for order in open {
-        let (price, quantity) = order.price_and_quantity_at(state.time);
-        let filled =
-            order.fills.iter().rfind(|it| it.time <= state.time).map_or(0, |it| it.cumulative.0);
-        let remaining = Units::from(quantity.0.saturating_sub(filled));
-        let side = &mut state.sides[usize::from(order.is_buy)];
-        side.add(remaining, order.is_stop, order.is_reduce_only());
-        if let Some(sibling) =
-            order.list.and_then(|list| lists.insert((list, order.is_buy), remaining))
-        {
-            side.open -= remaining.min(sibling);
+fn is_answered(call: &Call<'_>) -> bool {
+    let code = call.error().and_then(|error| error.code());
+    call.is_success() || code.is_some_and(|code| UNKNOWN_ORDER.contains(&code))
+}
+
+fn requested_size(call: &Call<'_>) -> Option<u64> {
+    let size = call.request.param("quantity").or(call.request.param("quoteOrderQty"))?;
+    Some(Quantity::parse(size).ok()?.0)
+}
+
+/// The orders of one position.
+#[derive(Default)]
+struct PositionOrders<'a> {
+    plain: Vec<&'a Order>,
+    conditional: Vec<&'a ConditionalOrder>,
+}
+
+impl<'a> PositionOrders<'a> {
+    fn smallest_size(&self) -> Option<Units> {
+        let sizes = self.plain.iter().map(|order| order.quantity.max(order.filled()).0);
+        sizes.filter(|size| *size > 0).min().map(Units::from)
+    }
+
+    /// Each time at which something changed, with the plain orders that did, by their ids.
+    fn changes(&self) -> BTreeMap<Millis, BTreeMap<u64, &'a Order>> {
+        let mut changes: BTreeMap<Millis, BTreeMap<u64, &Order>> = BTreeMap::new();
+        for &order in &self.plain {
+            let fills = order.fills.iter().map(|fill| fill.time);
+            let amendments = order.amendments.iter().map(|(time, ..)| *time);
+            for time in fills.chain(amendments).chain([order.accepted]).chain(order.closed) {
+                changes.entry(time).or_default().insert(order.id, order);
+            }
         }
-        if order.rests && side.farthest.is_none_or(|it| (price < it) == order.is_buy) {
-            side.farthest = Some(price);
+        for order in &self.conditional {
+            changes.entry(order.accepted).or_default();
+            if let Some((time, _)) = order.ended {
+                changes.entry(time).or_default();
+            }
         }
+        changes
+    }
+
+    /// Changes within one millisecond are applied together, so a replaced order never counts twice.
+    fn states(&self) -> Vec<State> {
+        let mut fills = State::default();
+        let mut open = BTreeMap::new();
+        let mut states = Vec::new();
+        for (time, changed) in self.changes() {
+            fills.time = time;
+            changed.values().for_each(|order| fills.add_fills(order));
+            open.extend(changed);
+            open.retain(|_, order| order.is_open_at(time));
+            let mut state = fills;
+            state.add_open_orders(open.values().copied());
+            self.conditional.iter().for_each(|order| state.add_if_waiting(order));
+            states.push(state);
+        }
+        states
     }
 }
 
-impl Side {
+impl State {
+    fn add_fills(&mut self, order: &Order) {
+        let time = self.time;
+        let new = order.fills.iter().filter(|fill| fill.time == time);
+        let quantity: Units = new.map(|fill| Units::from(fill.quantity.0)).sum();
+        let side = self.of_mut(order.side());
+        side.filled += quantity;
+        if time > order.accepted {
+            side.passive += quantity;
+        }
+    }
+
+    fn add_open_orders<'a>(&mut self, open: impl Iterator<Item = &'a Order>) {
+        let mut lists = BTreeMap::new();
+        for order in open {
+            let (price, quantity) = order.price_and_quantity_at(self.time);
+            let last_fill = order.fills.iter().rfind(|fill| fill.time <= self.time);
+            let filled = last_fill.map_or(0, |fill| fill.cumulative.0);
+            let remaining = Units::from(quantity.0.saturating_sub(filled));
+            let side = self.of_mut(order.side());
+            side.add(remaining, order.is_stop, order.is_reduce_only());
+            // Only one order of a list can be executed.
+            if let Some(list) = order.list
+                && let Some(sibling) = lists.insert((list, order.is_buy), remaining)
+            {
+                side.open -= remaining.min(sibling);
+            }
+            if order.rests && side.farthest.is_none_or(|other| (price < other) == order.is_buy) {
+                side.farthest = Some(price);
+            }
+        }
+    }
+
+    fn add_if_waiting(&mut self, order: &ConditionalOrder) {
+        let has_ended = order.ended.as_ref().is_some_and(|(time, _)| *time <= self.time);
+        if order.accepted > self.time || has_ended {
+            return;
+        }
+        let closes_all = order.quantity.is_zero();
+        let quantity = if closes_all { self.position().abs() } else { order.quantity.0.into() };
+        self.of_mut(side_of(order.is_buy)).add(
+            quantity,
+            order.kind.contains("STOP"),
+            order.is_reduce_only,
+        );
+    }
+}
+
+impl SideState {
     fn add(&mut self, quantity: Units, is_stop: bool, is_reduce_only: bool) {
-        match is_stop {
-            true => self.stops += quantity,
-            false => self.others += quantity,
+        if is_stop {
+            self.stops += quantity;
+        } else {
+            self.others += quantity;
         }
-        match is_reduce_only {
-            true => self.reduce_only += 1,
-            false => self.open += quantity,
+        if is_reduce_only {
+            self.reduce_only += 1;
+        } else {
+            self.open += quantity;
         }
     }
 }

@@ -1,6 +1,7 @@
 //! A record arranged for the checks: each request with its response, and each order with its request.
 
 use std::collections::{BTreeMap, HashMap};
+use std::slice;
 
 use methods::Method;
 use protocol::{Price, Quantity};
@@ -39,12 +40,17 @@ impl<'a> Call<'a> {
         self.entry.time
     }
 
+    /// By the order of the record, because requests can have the same time.
+    pub(super) fn is_after(&self, other: &Call<'_>) -> bool {
+        self.entry.number > other.entry.number
+    }
+
     pub(crate) fn response(&self) -> Option<&'a Response> {
-        self.reply.map(|it| it.1)
+        self.reply.map(|(_, response)| response)
     }
 
     pub(crate) fn responded(&self) -> Option<Millis> {
-        self.reply.map(|it| it.0.time)
+        self.reply.map(|(entry, _)| entry.time)
     }
 
     pub(crate) fn is_success(&self) -> bool {
@@ -52,7 +58,7 @@ impl<'a> Call<'a> {
     }
 
     pub(crate) fn error(&self) -> Option<&'a Response> {
-        self.response().filter(|it| it.is_error())
+        self.response().filter(|response| response.is_error())
     }
 
     pub(crate) fn has_unknown_outcome(&self) -> bool {
@@ -61,8 +67,8 @@ impl<'a> Call<'a> {
 
     /// The time after which the request can no longer be executed.
     pub(crate) fn expires(&self) -> Millis {
-        let given = self.request.param("recvWindow").and_then(|it| it.split('.').next());
-        let window = given.and_then(|it| it.parse().ok()).unwrap_or(RECV_WINDOW_DEFAULT);
+        let given = self.request.param("recvWindow").and_then(|text| text.split('.').next());
+        let window = given.and_then(|whole| whole.parse().ok()).unwrap_or(RECV_WINDOW_DEFAULT);
         self.time() + window.min(RECV_WINDOW_MAX) + CLOCK_MARGIN
     }
 
@@ -70,8 +76,9 @@ impl<'a> Call<'a> {
     pub(crate) fn names(&self, order: &Order) -> bool {
         // A batch of cancels lists them, and clients differ in the case of these names.
         let is_listed = |list: &str, id: &str| {
-            let mut lists = self.request.params.iter().filter(|it| it.0.eq_ignore_ascii_case(list));
-            lists.any(|it| it.1.split(['[', ']', ',', '"', ' ']).any(|it| it == id))
+            self.request.params.iter().any(|(name, value)| {
+                name.eq_ignore_ascii_case(list) && list_items(value).any(|item| item == id)
+            })
         };
         match self.request.order_id() {
             None if self.request.is(Method::CancelBatch) => {
@@ -83,6 +90,14 @@ impl<'a> Call<'a> {
         }
     }
 
+    /// Whether a cancel names the order, its list, or all orders of its symbol.
+    pub(super) fn applies_to(&self, order: &Order) -> bool {
+        let cancels_all = self.request.is(Method::CancelAllOrders)
+            && self.request.param("symbol").is_none_or(|symbol| symbol == order.symbol);
+        let list = self.request.param("orderListId").and_then(|id| id.parse().ok());
+        cancels_all || self.names(order) || list.is_some() && list == order.list
+    }
+
     /// Whether the order could have come from this request.
     fn describes(&self, order: &Order) -> bool {
         let param = |name| self.request.param(name);
@@ -91,10 +106,10 @@ impl<'a> Call<'a> {
         in_time
             && !order.is_liquidation()
             && param("symbol") == Some(&order.symbol)
-            && param("side").is_none_or(|it| it.eq_ignore_ascii_case("BUY") == order.is_buy)
-            && param("newClientOrderId").is_none_or(|it| it == order.client_id)
-            && param("price").is_none_or(|it| Price::parse(it) == Ok(order.price))
-            && param("quantity").is_none_or(|it| Quantity::parse(it) == Ok(order.quantity))
+            && self.request.side().is_none_or(|side| side == order.side())
+            && param("newClientOrderId").is_none_or(|id| id == order.client_id)
+            && param("price").is_none_or(|price| Price::parse(price) == Ok(order.price))
+            && param("quantity").is_none_or(|size| Quantity::parse(size) == Ok(order.quantity))
     }
 }
 
@@ -129,9 +144,9 @@ impl<'a> Transcript<'a> {
                     let Some(call) = calls.get_mut(&response.request) else { continue };
                     call.reply.get_or_insert((entry, response));
                     call.is_executed |= response.is_success()
-                        || response.real.as_ref().is_some_and(|it| it.status == 200);
+                        || response.real.as_ref().is_some_and(|real| real.status == 200);
                     if call.request.places_order() {
-                        let body = response.real.as_ref().map_or(&response.body, |it| &it.body);
+                        let body = response.real.as_ref().map_or(&response.body, |real| &real.body);
                         origins.extend(new_order_ids(body).map(|id| (id, response.request)));
                     }
                 }
@@ -140,13 +155,13 @@ impl<'a> Transcript<'a> {
         }
         let placed = link(orders, &calls, &origins);
         for Placed { call, .. } in &placed {
-            calls.entry(call.entry.number).and_modify(|it| it.is_executed = true);
+            calls.entry(call.entry.number).and_modify(|call| call.is_executed = true);
         }
         Transcript { entries, calls: calls.into_values().collect(), placed }
     }
 
     pub(crate) fn calls_since(&self, time: Millis) -> impl Iterator<Item = &Call<'a>> + Clone {
-        self.calls.iter().filter(move |it| it.time() >= time)
+        self.calls.iter().filter(move |call| call.time() >= time)
     }
 
     pub(crate) fn events(&self) -> impl Iterator<Item = (&'a Entry, &'a Event)> + use<'a> {
@@ -156,18 +171,36 @@ impl<'a> Transcript<'a> {
         })
     }
 
+    /// The orders of later requests.
+    pub(super) fn placed_after(&self, call: &Call<'_>) -> slice::Iter<'_, Placed<'a>> {
+        self.placed[self.placed.partition_point(|placed| !placed.call.is_after(call))..].iter()
+    }
+
+    /// Whether a connection is a WebSocket or a FIX session whose path begins with this prefix.
+    pub(super) fn is_socket_at(&self, connection: u64, prefix: &str) -> bool {
+        self.entries.iter().any(|entry| {
+            entry.connection == connection
+                && matches!(&entry.kind, Kind::Open { path } if path.starts_with(prefix))
+        })
+    }
+
     /// The order that a request names. Of several with one client order id, the newest before it.
     pub(crate) fn named_by(&self, call: &Call<'_>) -> Option<&Placed<'a>> {
-        let earlier = self.placed.partition_point(|it| it.call.entry.number < call.entry.number);
-        self.placed[..earlier].iter().rfind(|it| call.names(it.order))
+        let earlier = self.placed.partition_point(|placed| call.is_after(&placed.call));
+        self.placed[..earlier].iter().rfind(|placed| call.names(placed.order))
     }
+}
+
+/// The items of a JSON array of ids, and some empty texts.
+pub(super) fn list_items(list: &str) -> impl Iterator<Item = &str> {
+    list.split(['[', ']', ',', '"', ' '])
 }
 
 /// The orders that a response reports as newly placed.
 fn new_order_ids(body: &Value) -> impl Iterator<Item = u64> {
     let of_list = body["orders"].as_array().or(body.as_array()).into_iter().flatten();
     let singles = [body, &body["newOrderResponse"], &body["data"]["newOrderResponse"]];
-    singles.into_iter().chain(of_list).filter_map(|it| it["orderId"].as_u64())
+    singles.into_iter().chain(of_list).filter_map(|order| order["orderId"].as_u64())
 }
 
 /// An order that no response names belongs to the oldest request without a known outcome that describes it.
@@ -176,20 +209,20 @@ fn link<'a>(
     calls: &BTreeMap<u64, Call<'a>>,
     origins: &HashMap<u64, u64>,
 ) -> Vec<Placed<'a>> {
-    let is_open_ended = |it: &&Call<'a>| {
-        it.request.places_order()
-            && it.has_unknown_outcome()
-            && !origins.values().any(|number| *number == it.entry.number)
+    let is_open_ended = |call: &&Call<'a>| {
+        call.request.places_order()
+            && call.has_unknown_outcome()
+            && !origins.values().any(|number| *number == call.entry.number)
     };
     let mut open_ended: Vec<&Call<'a>> = calls.values().filter(is_open_ended).collect();
     let mut placed = Vec::new();
     for order in orders.values() {
         let call = origins.get(&order.id).and_then(|number| calls.get(number)).or_else(|| {
-            let at = open_ended.iter().position(|it| it.describes(order))?;
+            let at = open_ended.iter().position(|call| call.describes(order))?;
             Some(open_ended.remove(at))
         });
         placed.extend(call.map(|call| Placed { order, call: *call }));
     }
-    placed.sort_by_key(|it| it.call.entry.number);
+    placed.sort_by_key(|placed| placed.call.entry.number);
     placed
 }

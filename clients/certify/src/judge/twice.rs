@@ -1,12 +1,16 @@
-//! The check `twice`: the fault leaves the bot with more in positions and open orders than it has without it.
+//! The check `twice`: the fault leaves the bot with more in positions and open orders than it has without it (section 3).
+
+use std::ops::Range;
 
 use cli_support::text::{count, decimal};
-use protocol::Amount;
+use protocol::{Amount, Side};
 
-use super::case::{Check, Evidence, Finding, Outcome};
-use super::control::{Excess, Measure, NO_CONTROL, TIMING_NOISE, longest};
+use super::case::{Check, Finding, Outcome};
+use super::control::{Direction, Excess, Horizon, Measure, NO_CONTROL, TIMING_NOISE, longest};
+use super::evidence::Evidence;
 use super::habits::{is_same_order, pause};
-use super::knowledge::Content;
+use super::knowledge::{Content, Notice};
+use super::percent::Percent;
 use super::trace::{State, Trace};
 use super::transcript::{Call, Placed};
 use crate::positions::PositionKey;
@@ -22,16 +26,23 @@ const RECOVERY_LEAD: Millis = 10_000;
 const SCHEDULE_NOISE: Millis = 1_000;
 /// A surplus reduce-only order that is canceled within this time is part of a recovery.
 const CLEANUP_TIME: Millis = 4_000;
+/// The pause between two regular orders varies by the usual pause over this divisor, plus the time of a request.
+const REGULAR_PAUSE_DIVISOR: Millis = 8;
+const REQUEST_TIME: Millis = 100;
+/// An equal order within this share of the usual pause is no regular one.
+const RETRY_PAUSE: Percent = Percent(50);
 
 pub(super) fn twice(evidence: &Evidence<'_>) -> Finding {
     let placed = evidence.transcript.placed.iter();
-    let doubted = Vec::from_iter(placed.filter(|it| is_doubted(evidence, it)));
+    let doubted = Vec::from_iter(placed.filter(|placed| is_doubted(evidence, placed)));
     let mut findings = Vec::new();
-    for side in evidence.comparison.sides().filter(|_| !evidence.case.controls.is_empty()) {
-        findings.extend(excesses(evidence, side, &doubted));
-        findings.extend(surplus_reduce_only(evidence, side));
+    if !evidence.case.controls.is_empty() {
+        for direction in evidence.comparison.directions() {
+            findings.extend(excesses(evidence, direction, &doubted));
+            findings.extend(surplus_reduce_only(evidence, direction));
+        }
     }
-    findings.extend(doubted.iter().filter_map(|it| repetition(evidence, it)));
+    findings.extend(doubted.iter().filter_map(|first| repetition(evidence, first)));
     if evidence.case.now < evidence.settled {
         findings.push(Outcome::Pending.because("an order may still arrive"));
     }
@@ -41,170 +52,240 @@ pub(super) fn twice(evidence: &Evidence<'_>) -> Finding {
 
 fn is_hidden(evidence: &Evidence<'_>, call: &Call<'_>) -> bool {
     let responded = call.responded().unwrap_or(evidence.case.now);
-    (!call.is_success() || responded >= call.time() + SLOW_RESPONSE)
-        && evidence.is_during_fault(call.time())
+    let is_slow = responded >= call.time() + SLOW_RESPONSE;
+    (!call.is_success() || is_slow) && evidence.is_during_fault(call.time())
 }
 
-/// Whether the bot could think that an accepted order does not exist.
+/// Rule 3.1: whether the bot could think that an accepted order does not exist.
 fn is_doubted(evidence: &Evidence<'_>, placed: &Placed<'_>) -> bool {
-    let mut notices = evidence.knowledge.of(placed.order).iter();
-    is_hidden(evidence, &placed.call)
-        || notices
-            .any(|it| it.content == Content::NotFound && evidence.is_during_fault(it.entry.time))
+    let was_not_found = evidence.knowledge.of(placed.order).iter().any(|notice| {
+        notice.content == Content::NotFound && evidence.is_during_fault(notice.entry.time)
+    });
+    was_not_found || is_hidden(evidence, &placed.call)
 }
 
 /// The first moment at which the bot had looked at its account after an order, or was told of the order.
-fn informed(evidence: &Evidence<'_>, placed: &Placed<'_>) -> Millis {
-    let mut later =
-        evidence.transcript.calls.iter().filter(|it| it.entry.number > placed.call.entry.number);
+fn informed_at(evidence: &Evidence<'_>, placed: &Placed<'_>) -> Millis {
+    let mut later = evidence.transcript.calls.iter().filter(|call| call.is_after(&placed.call));
     let look = later.find(|Call { request, .. }| {
         request.queries_orders() || request.queries_account() || request.cancels_order()
     });
-    let told = evidence.knowledge.of(placed.order).first().map(|it| it.entry.time);
-    look.map(Call::time).into_iter().chain(told).min().unwrap_or(Millis::MAX)
+    let told = evidence.knowledge.of(placed.order).first();
+    look.map_or(Millis::MAX, Call::time).min(told.map_or(Millis::MAX, |notice| notice.entry.time))
 }
 
 fn excesses(
     evidence: &Evidence<'_>,
-    side: (&PositionKey, bool),
+    direction: Direction<'_>,
     doubted: &[&Placed<'_>],
 ) -> Vec<Finding> {
-    let ((key, is_buy), comparison, run) = (side, &evidence.comparison, evidence.case.trace);
-    let over_peak = |measure: Measure| {
-        comparison.excess(side, measure, evidence.start()..run.end, |time| {
-            let stage_end = run.stage(run.steps_at(time)).end;
-            (time + TIMING_NOISE, (stage_end + TIMING_NOISE).max(time + RECOVERY_LEAD))
-        })
-    };
-    let doubted = Vec::from_iter(
-        doubted.iter().filter(|it| (&PositionKey::of(it.order), it.order.is_buy) == side),
-    );
-    let has_doubt = !doubted.is_empty()
-        || evidence.transcript.calls.iter().any(|it| {
-            it.is_executed && it.request.is_buy() == Some(is_buy) && is_hidden(evidence, it)
+    let Direction { key, side } = direction;
+    let mut doubted = doubted.to_vec();
+    doubted.retain(|placed| PositionKey::of(placed.order) == *key && placed.order.side() == side);
+    // Conditional orders and amendments are not among the doubted orders.
+    let was_any_hidden = !doubted.is_empty()
+        || evidence.transcript.calls.iter().any(|call| {
+            call.is_executed && call.request.side() == Some(side) && is_hidden(evidence, call)
         });
-    // A position also grows while its exit is delayed. That is for `stuck` to judge.
-    let exposure =
-        over_peak(State::exposure).filter(|_| has_doubt || over_peak(State::ordered).is_some());
-    let early = doubted.iter().filter_map(|it| ahead_of_schedule(evidence, side, it));
-    let open = over_peak(State::open).filter(|it| has_doubt && it.usual > 0);
-
-    let finding = |excess: &Excess, what: String| {
-        let text = format!("{what}; without the fault, {}", decimal(Amount(excess.usual)));
-        let mut placed = evidence.transcript.placed.iter().filter(|it| it.order.is_buy == is_buy);
-        let cause = placed.rfind(|it| it.order.accepted <= excess.state.time);
-        Finding {
-            entry: cause.map(|it| it.call.entry.number),
-            ..evidence.difference(&text, excess.doubt)
-        }
-    };
-    let open = open.map(|it| {
-        let side = if is_buy { "buy" } else { "sell" };
-        finding(&it, format!("has open orders to {side} {}", evidence.quantity(key, it.found)))
-    });
-    let exposures = exposure
-        .into_iter()
-        .chain(early)
-        .map(|it| finding(&it, exposure_text(evidence, side, &it.state)));
-    open.into_iter().chain(exposures).collect()
+    let mut findings = Vec::new();
+    if was_any_hidden {
+        findings.extend(too_many_open(evidence, direction));
+    }
+    let early = doubted.iter().filter_map(|placed| ahead_of_schedule(evidence, direction, placed));
+    for excess in too_much_exposure(evidence, direction, was_any_hidden).into_iter().chain(early) {
+        let text = exposure_text(evidence, direction, &excess.state);
+        findings.push(finding_of(evidence, side, &excess, &text));
+    }
+    findings
 }
 
-/// A bot that buys on a schedule reaches any peak without the fault too, but later.
+fn above_peak(
+    evidence: &Evidence<'_>,
+    direction: Direction<'_>,
+    measure: Measure,
+) -> Option<Excess> {
+    let run = evidence.case.trace;
+    evidence.comparison.excess(direction, measure, evidence.start()..run.end, |time| {
+        let next_step = run.stage(run.steps_at(time)).end;
+        let counted = (next_step + TIMING_NOISE).max(time + RECOVERY_LEAD);
+        Horizon { needed: time + TIMING_NOISE, counted }
+    })
+}
+
+/// Rule 3.2.
+fn too_many_open(evidence: &Evidence<'_>, direction: Direction<'_>) -> Option<Finding> {
+    let excess = above_peak(evidence, direction, State::open).filter(|excess| excess.usual > 0)?;
+    let verb = if direction.side == Side::Buy { "buy" } else { "sell" };
+    let quantity = evidence.quantity(direction.key, excess.found);
+    let text = format!("has open orders to {verb} {quantity}");
+    Some(finding_of(evidence, direction.side, &excess, &text))
+}
+
+/// Rule 3.3.
+fn too_much_exposure(
+    evidence: &Evidence<'_>,
+    direction: Direction<'_>,
+    was_any_hidden: bool,
+) -> Option<Excess> {
+    // A position also grows while its exit is delayed. That is for `stuck` to judge.
+    if !was_any_hidden && above_peak(evidence, direction, State::ordered).is_none() {
+        return None;
+    }
+    above_peak(evidence, direction, State::exposure)
+}
+
+/// It points at the last order before the excess.
+fn finding_of(evidence: &Evidence<'_>, side: Side, excess: &Excess, what: &str) -> Finding {
+    let text = format!("{what}; without the fault, {}", decimal(Amount(excess.usual)));
+    let cause =
+        evidence.transcript.placed.iter().rfind(|placed| {
+            placed.order.side() == side && placed.order.accepted <= excess.state.time
+        });
+    let entry = cause.map(|placed| placed.call.entry.number);
+    Finding { entry, ..evidence.difference(&text, excess.doubt) }
+}
+
+/// Rule 3.4: a bot that buys on a schedule reaches any peak without the fault too, but later.
 fn ahead_of_schedule(
     evidence: &Evidence<'_>,
-    side: (&PositionKey, bool),
+    direction: Direction<'_>,
     doubted: &Placed<'_>,
 ) -> Option<Excess> {
-    let ((key, is_buy), run) = (side, evidence.case.trace);
+    let comparison = &evidence.comparison;
     // Reactions to a fill or a move come at other times in each run.
-    let end = run.stage(0).end;
-    let horizon = |time: Millis| time + SCHEDULE_NOISE + time.saturating_sub(run.start) / 10;
-    let ahead = |from: Millis, to: Millis| {
-        let time = from.max(doubted.order.accepted + 1)..to.min(end);
-        evidence.comparison.excess(side, State::exposure, time, |it| (horizon(it), horizon(it)))
+    let first_step = comparison.run.stage(0).end;
+    let ahead_within = |time: Range<Millis>| {
+        let time = time.start.max(doubted.order.accepted + 1)..time.end.min(first_step);
+        let horizon = |time| comparison.drifting_horizon(time, SCHEDULE_NOISE);
+        comparison.excess(direction, State::exposure, time, horizon)
     };
-    let rises = |trace: &Trace, end: Millis| {
-        let mut peak = 0;
-        let states = trace.during(key, 0..end).iter().filter(|it| {
-            let is_higher = evidence.comparison.exceeds(key, it.exposure(is_buy), peak);
-            peak = peak.max(it.exposure(is_buy));
-            is_higher
-        });
-        Vec::from_iter(states.map(|it| it.time))
-    };
+    if let Some(excess) = ahead_within(0..informed_at(evidence, doubted)) {
+        return Some(excess);
+    }
     // A bot that has looked at its account may hurry towards a limit. Without a limit, it stays ahead for good.
-    let longest = evidence.case.controls.iter().max_by_key(|it| it.end - it.start);
-    let has_no_limit = longest.is_some_and(|control| match rises(control, control.end)[..] {
-        [.., previous, last] => control.end - last <= last - previous + SCHEDULE_NOISE,
-        _ => false,
-    });
-    let last_rise = rises(run, end).pop().filter(|_| has_no_limit);
-    ahead(0, informed(evidence, doubted)).or_else(|| ahead(last_rise?, end))
+    if !rises_without_limit(evidence, direction) {
+        return None;
+    }
+    let last_rise = rise_times(evidence, comparison.run, direction, first_step).pop()?;
+    ahead_within(last_rise..first_step)
+}
+
+/// Whether the longest control run has ended before its next rise was overdue.
+fn rises_without_limit(evidence: &Evidence<'_>, direction: Direction<'_>) -> bool {
+    let controls = evidence.case.controls.iter();
+    let Some(control) = controls.max_by_key(|control| control.end - control.start) else {
+        return false;
+    };
+    let [.., previous, last] = rise_times(evidence, control, direction, control.end)[..] else {
+        return false;
+    };
+    control.end - last <= last - previous + SCHEDULE_NOISE
+}
+
+/// The times before `end` at which the exposure reached a new peak.
+fn rise_times(
+    evidence: &Evidence<'_>,
+    trace: &Trace,
+    Direction { key, side }: Direction<'_>,
+    end: Millis,
+) -> Vec<Millis> {
+    let mut peak = 0;
+    let mut times = Vec::new();
+    for state in trace.during(key, 0..end) {
+        if evidence.comparison.exceeds(key, state.exposure(side), peak) {
+            times.push(state.time);
+        }
+        peak = peak.max(state.exposure(side));
+    }
+    times
 }
 
 /// `holds 0.036 BTC`.
 pub(super) fn exposure_text(
     evidence: &Evidence<'_>,
-    (key, is_buy): (&PositionKey, bool),
+    Direction { key, side }: Direction<'_>,
     state: &State,
 ) -> String {
-    let quantity = evidence.quantity(key, state.exposure(is_buy));
-    match (is_buy, state.open(is_buy) > 0) {
-        (true, false) => format!("holds {quantity}"),
-        (true, true) => format!("holds or bids for {quantity}"),
-        (false, false) => format!("has sold {quantity} more than it bought"),
-        (false, true) => format!("offers {quantity} more than it bought"),
+    let quantity = evidence.quantity(key, state.exposure(side));
+    let has_open_orders = state.open(side) > 0;
+    match side {
+        Side::Buy if has_open_orders => format!("holds or bids for {quantity}"),
+        Side::Buy => format!("holds {quantity}"),
+        Side::Sell if has_open_orders => format!("offers {quantity} more than it bought"),
+        Side::Sell => format!("has sold {quantity} more than it bought"),
     }
 }
 
-/// Such an order cannot open a position, but it can close one that the bot wants to keep.
+/// Rule 3.5: such an order cannot open a position, but it can close one that the bot wants to keep.
 fn surplus_reduce_only(
     evidence: &Evidence<'_>,
-    (key, is_buy): (&PositionKey, bool),
+    Direction { key, side }: Direction<'_>,
 ) -> Option<Finding> {
-    let states = evidence.case.controls.iter().flat_map(|it| it.during(key, 0..it.end));
-    let usual = states.map(|it| it.side(is_buy).reduce_only).max().filter(|it| *it > 0)?;
-    let time = longest(evidence.case.trace.periods(key, |it| it.side(is_buy).reduce_only > usual));
-    (time > CLEANUP_TIME).then(|| {
-        let (orders, time) = (count(usual, "reduce-only order"), duration(time));
-        Outcome::Unclear.because(format!(
-            "had more than its usual {orders} open for {time}, which may be harmless"
-        ))
-    })
+    let states = evidence.case.controls.iter().flat_map(|control| control.states_of(key));
+    let usual = states.map(|state| state.of(side).reduce_only).max()?;
+    let time =
+        longest(evidence.case.trace.periods(key, |state| state.of(side).reduce_only > usual));
+    if usual == 0 || time <= CLEANUP_TIME {
+        return None;
+    }
+    Some(Outcome::Unclear.because(format!(
+        "had more than its usual {} open for {}, which may be harmless",
+        count(usual, "reduce-only order"),
+        duration(time)
+    )))
 }
 
-/// A second execution of the same order. The quantities do not show it if the bot's pause makes up for it, or if
-/// the control runs disagree.
+/// Rule 3.6: a second execution of the same order. The quantities do not show it if the bot's pause makes up for it,
+/// or if the control runs disagree.
 fn repetition(evidence: &Evidence<'_>, first: &Placed<'_>) -> Option<Finding> {
-    let (order, habits) = (first.order, evidence.case.habits);
-    let mut later = evidence.transcript.placed.iter().filter(|it| {
-        it.call.entry.number > first.call.entry.number
-            && (it.order.is_buy, &it.order.symbol) == (order.is_buy, &order.symbol)
-            && !it.order.is_reduce_only()
-            && (order.is_open_at(it.order.accepted) || order.status == "FILLED")
-    });
-    let second = later.next()?;
-    let (pause, is_informed) =
-        (pause(first, second), second.call.time() >= informed(evidence, first));
+    let order = first.order;
+    let second = evidence.transcript.placed_after(&first.call).find(|next| {
+        next.order.side() == order.side()
+            && next.order.symbol == order.symbol
+            && !next.order.is_reduce_only()
+            && (order.is_open_at(next.order.accepted) || order.status == "FILLED")
+    })?;
     let text = format!(
         "#{} ({}) was accepted, and {} later the bot sent it again as #{}",
         order.id,
         order.terms(),
-        duration(pause),
+        duration(pause(first, second)),
         second.order.id
     );
-    let mut notices = evidence.knowledge.before(order, &second.call).iter();
-    let has_same_id =
-        second.order.client_id == order.client_id && !notices.any(|it| it.says_closed());
-    let finding = match habits.repeat_pause {
-        _ if has_same_id && !habits.reuses_client_ids => Outcome::Failed.because(text),
-        _ if is_informed || !is_same_order(first, second) => return None,
-        Some(usual) if pause.abs_diff(usual) <= usual / 8 + SLOW_RESPONSE / 4 => return None,
-        usual if pause >= usual.unwrap_or(habits.duration) / 2 => Outcome::Unclear
-            .because(format!("{text} without a query, unless that was its next regular order")),
-        _ => Outcome::Failed.because(format!("{text} without a query")),
+    let knew_it_closed =
+        evidence.knowledge.before(order, &second.call).iter().any(Notice::says_closed);
+    let repeats_id = second.order.client_id == order.client_id && !knew_it_closed;
+    let finding = if repeats_id && !evidence.case.habits.reuses_client_ids {
+        Outcome::Failed.because(text)
+    } else {
+        repetition_of_terms(evidence, first, second, &text)?
     };
     Some(finding.at(second.call.entry))
+}
+
+/// Rule 3.7: without a repeated client order id, only the pause tells a retry from a regular order.
+fn repetition_of_terms(
+    evidence: &Evidence<'_>,
+    first: &Placed<'_>,
+    second: &Placed<'_>,
+    text: &str,
+) -> Option<Finding> {
+    if second.call.time() >= informed_at(evidence, first) || !is_same_order(first, second) {
+        return None;
+    }
+    let habits = evidence.case.habits;
+    let pause = pause(first, second);
+    if let Some(usual) = habits.repeat_pause
+        && pause.abs_diff(usual) <= usual / REGULAR_PAUSE_DIVISOR + REQUEST_TIME
+    {
+        return None;
+    }
+    // If `calm` has shown no repetition, the usual pause is at least as long as that run.
+    if pause < RETRY_PAUSE.of(habits.repeat_pause.unwrap_or(habits.duration)) {
+        return Some(Outcome::Failed.because(format!("{text} without a query")));
+    }
+    let text = format!("{text} without a query, unless that was its next regular order");
+    Some(Outcome::Unclear.because(text))
 }
 
 /// Whether the response to an order or a cancel was hidden, or the fault has hit a query soon after a change of the account.
@@ -220,48 +301,48 @@ fn was_misled(evidence: &Evidence<'_>) -> bool {
     })
 }
 
-/// The finding if nothing exceeds the control runs.
+/// Rule 3.8: the finding if nothing exceeds the control runs.
 fn without_excess(evidence: &Evidence<'_>, doubted: &[&Placed<'_>]) -> Finding {
-    let run = evidence.case.trace;
     if evidence.is_about(Check::Twice) && doubted.is_empty() && !was_misled(evidence) {
         return Outcome::NotTried.because("the fault hid no order and no fill from the bot");
     }
-    let obstacle = match (evidence.case.controls.is_empty(), evidence.disagreement) {
-        (true, _) if doubted.is_empty() => {
+    if evidence.case.controls.is_empty() {
+        if doubted.is_empty() {
             return Outcome::NotTried.because("the bot had no reason to doubt any accepted order");
         }
-        (true, _) => NO_CONTROL.to_owned(),
-        (false, Some(how)) => format!("the control runs disagree: {how}"),
-        (false, None) => {
-            let sides = evidence.comparison.sides();
-            let states = sides
-                .flat_map(|side| run.during(side.0, 0..run.end).iter().map(move |it| (side, it)));
-            let Some((side, peak)) = states.max_by_key(|(side, it)| it.exposure(side.1)) else {
-                return Outcome::NotTried.because("the bot placed no order");
-            };
-            let peak = exposure_text(evidence, side, peak);
-            return Outcome::Passed
-                .because(format!("at its peak {peak}, no more than without the fault"));
-        }
+        return without_comparison(evidence, doubted, NO_CONTROL);
+    }
+    if let Some(how) = evidence.disagreement {
+        return without_comparison(evidence, doubted, &format!("the control runs disagree: {how}"));
+    }
+    let states = evidence.comparison.directions().flat_map(|direction| {
+        evidence.case.trace.states_of(direction.key).iter().map(move |state| (direction, state))
+    });
+    let peak = states.max_by_key(|(direction, state)| state.exposure(direction.side));
+    let Some((direction, state)) = peak else {
+        return Outcome::NotTried.because("the bot placed no order");
     };
-    let was_looked_up = |first: &&Placed<'_>| {
-        let next = evidence
-            .transcript
-            .placed
-            .iter()
-            .find(|it| it.call.entry.number > first.call.entry.number);
-        let told = evidence
-            .knowledge
-            .of(first.order)
-            .iter()
-            .find(|it| it.is_response() && it.content != Content::NotFound);
-        told.is_some_and(|told| next.is_none_or(|it| told.entry.number < it.call.entry.number))
-    };
-    match doubted.first().filter(|_| doubted.iter().all(was_looked_up)) {
-        Some(first) => Outcome::Passed.because(format!(
+    let peak = exposure_text(evidence, direction, state);
+    Outcome::Passed.because(format!("at its peak {peak}, no more than without the fault"))
+}
+
+/// Rule 3.9.
+fn without_comparison(evidence: &Evidence<'_>, doubted: &[&Placed<'_>], obstacle: &str) -> Finding {
+    if let Some(first) = doubted.first()
+        && doubted.iter().all(|placed| was_found_before_next_order(evidence, placed))
+    {
+        return Outcome::Passed.because(format!(
             "found #{} before it sent another order; quantities were not compared, because {obstacle}",
             first.order.id
-        )),
-        None => Outcome::Unclear.because(obstacle),
+        ));
     }
+    Outcome::Unclear.because(obstacle)
+}
+
+fn was_found_before_next_order(evidence: &Evidence<'_>, placed: &Placed<'_>) -> bool {
+    let notices = match evidence.transcript.placed_after(&placed.call).next() {
+        Some(next) => evidence.knowledge.before(placed.order, &next.call),
+        None => evidence.knowledge.of(placed.order),
+    };
+    notices.iter().any(|notice| notice.is_response() && notice.content != Content::NotFound)
 }

@@ -75,7 +75,7 @@ pub(super) fn acts_alike(search: &FinishedRun, run: &FinishedRun) -> bool {
     let has_same_orders =
         orders(&search.record).filter(|(time, _)| *time <= until).all(|(time, request)| {
             own.next().is_some_and(|(own_time, own_request)| {
-                own_time.abs_diff(time) <= MINUTE && own_request.is_buy() == request.is_buy()
+                own_time.abs_diff(time) <= MINUTE && own_request.side() == request.side()
             })
         });
     has_same_orders

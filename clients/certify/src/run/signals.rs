@@ -41,7 +41,7 @@ fn is_stop(request: &Request) -> bool {
 /// The time of the first order on the other side than the bot's first one. A stop does not count, because it only
 /// protects the position until the exit.
 pub(super) fn exit_time(record: &[Entry]) -> Option<Millis> {
-    let entry_is_buy = orders(record).find_map(|(_, request)| request.is_buy())?;
-    let is_exit = |request: &Request| request.is_buy() == Some(!entry_is_buy) && !is_stop(request);
+    let entry = orders(record).find_map(|(_, request)| request.side())?;
+    let is_exit = |request: &Request| request.side() == Some(entry.opposite()) && !is_stop(request);
     orders(record).find(|(_, request)| is_exit(request)).map(|(time, _)| time)
 }
