@@ -7,6 +7,7 @@ mod check;
 mod coverage;
 mod crates;
 mod cycles;
+mod dense;
 mod dependencies;
 mod files;
 mod imports;

@@ -3,7 +3,7 @@
 
 use crate::files::{File, Finding, tree};
 use crate::source::{float_literals, words};
-use crate::{coverage, cycles, dependencies, structure};
+use crate::{coverage, cycles, dense, dependencies, structure};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -81,6 +81,7 @@ fn check_file(file: &File) -> Vec<Finding> {
     findings.extend(floats(file));
     findings.extend(default_hashers(file));
     findings.extend(impure(file));
+    findings.extend(dense::dense_forms(file));
     findings
 }
 
@@ -88,7 +89,7 @@ fn check_tree(files: &[File]) -> Vec<Finding> {
     let mut findings = no_std_declared(files);
     findings.extend(missing_paths(
         files,
-        &[UNSAFE_ALLOWED, SYSTEM_SPECIFIC, FLOATS_ALLOWED, PURE].concat(),
+        &[UNSAFE_ALLOWED, SYSTEM_SPECIFIC, FLOATS_ALLOWED, PURE, dense::PLAIN].concat(),
     ));
     findings.extend(decisions_linked(files));
     findings.extend(broken_links(files));
