@@ -85,8 +85,8 @@ impl ClockControl {
         if self.clock.usage().has_timerfd {
             return Some("it uses timerfd, whose timers stay on real time".to_owned());
         }
-        let UnseenWait { name, call } = self.clock.unseen_wait(&mut self.tree)?;
-        Some(format!("`{name}` uses {call} without the C library, so its timers stay on real time"))
+        let UnseenWait { name, cause } = self.clock.unseen_wait(&mut self.tree)?;
+        Some(format!("`{name}` {cause}"))
     }
 
     fn awaits_other_server(&mut self, waited: Duration) -> bool {

@@ -207,6 +207,12 @@ pub(crate) fn signal_thread(process: i32, thread: i32, signal: i32) -> io::Resul
     check(unsafe { libc::syscall(libc::SYS_tgkill, process, thread, signal) })
 }
 
+/// Gives this process a descriptor for an open file of another.
+pub(crate) fn descriptor_of(process: i32, descriptor: i32) -> Option<OwnedFd> {
+    let handle = process::pidfd_open(Pid::from_raw(process)?, PidfdFlags::empty()).ok()?;
+    process::pidfd_getfd(handle, descriptor, process::PidfdGetfdFlags::empty()).ok()
+}
+
 pub(crate) fn cpu_time_of(process: i32) -> Option<Duration> {
     let (mut clock, mut time) = (0, libc::timespec::default());
     // SAFETY: both write only to their local variable.

@@ -51,6 +51,10 @@ pub(crate) fn signal_thread(_process: i32, _thread: i32, _signal: i32) -> io::Re
     unsupported()
 }
 
+pub(crate) fn descriptor_of(_process: i32, _descriptor: i32) -> Option<OwnedFd> {
+    None
+}
+
 pub(crate) fn cpu_time_of(_process: i32) -> Option<Duration> {
     None
 }

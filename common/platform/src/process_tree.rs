@@ -81,8 +81,8 @@ enum ClockUse {
 pub struct UnseenWait {
     /// The name of the process.
     pub name: String,
-    /// The system call, or `timerfd`.
-    pub call: &'static str,
+    /// What was seen, as the rest of a sentence that begins with the name.
+    pub cause: String,
 }
 
 /// A process whose clock cannot be replaced.
@@ -274,7 +274,10 @@ impl ProcessTree {
             }
             if process.descriptors_listed.is_none_or(|time| time.elapsed() > DESCRIPTORS_INTERVAL) {
                 if real_timeouts::has_timerfd(id) {
-                    return Some(UnseenWait { name: name_of(id), call: "timerfd" });
+                    return Some(UnseenWait {
+                        name: name_of(id),
+                        cause: real_timeouts::without_library("timerfd"),
+                    });
                 }
                 process.descriptors_listed = Some(Instant::now());
             }
@@ -287,9 +290,9 @@ impl ProcessTree {
                 .iter()
                 .filter(|thread| thread.process == id && !with_timer.contains(&thread.id));
             for file in threads.filter_map(|thread| thread.call.as_ref()) {
-                if let Some(call) = real_timeouts::in_system_call(id, read(file, &mut self.buffer))
+                if let Some(cause) = real_timeouts::in_system_call(id, read(file, &mut self.buffer))
                 {
-                    return Some(UnseenWait { name: name_of(id), call });
+                    return Some(UnseenWait { name: name_of(id), cause });
                 }
             }
             process.cpu_time_examined = process.cpu_time;

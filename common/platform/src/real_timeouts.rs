@@ -2,8 +2,10 @@
 //! makes its system calls without the C library, where the preloaded library cannot see them.
 
 use std::fs::{self, File};
+use std::net::TcpStream;
 use std::os::unix::fs::FileExt;
 
+use crate::linux::descriptor_of;
 use crate::shared::FAR_FUTURE_S;
 
 /// Where a system call has its timeout.
@@ -14,6 +16,8 @@ enum Timeout {
     Pointer(usize),
     /// The argument with this index is negative for none.
     Milliseconds(usize),
+    /// The first argument may be a socket with `SO_RCVTIMEO`.
+    OfSocket,
     /// It can be among the queued requests.
     Hidden,
 }
@@ -33,6 +37,12 @@ const WAITS: &[(i64, &str, Timeout)] = &[
     (libc::SYS_mq_timedreceive, "mq_timedreceive", Timeout::Pointer(4)),
     (libc::SYS_io_getevents, "io_getevents", Timeout::Pointer(4)),
     (libc::SYS_io_uring_enter, "io_uring_enter", Timeout::Hidden),
+    (libc::SYS_read, "read", Timeout::OfSocket),
+    (libc::SYS_readv, "readv", Timeout::OfSocket),
+    (libc::SYS_recvfrom, "recvfrom", Timeout::OfSocket),
+    (libc::SYS_recvmsg, "recvmsg", Timeout::OfSocket),
+    (libc::SYS_accept, "accept", Timeout::OfSocket),
+    (libc::SYS_accept4, "accept4", Timeout::OfSocket),
     #[cfg(target_arch = "x86_64")]
     (libc::SYS_poll, "poll", Timeout::Milliseconds(2)),
     #[cfg(target_arch = "x86_64")]
@@ -43,8 +53,8 @@ const WAITS: &[(i64, &str, Timeout)] = &[
 #[cfg(not(target_os = "linux"))]
 const WAITS: &[(i64, &str, Timeout)] = &[];
 
-/// Returns the name of the system call, if it has such a timeout. `call` is the text of the thread's file `syscall`.
-pub(crate) fn in_system_call(process: i32, call: &str) -> Option<&'static str> {
+/// Describes the system call, if it has such a timeout. `call` is the text of the thread's file `syscall`.
+pub(crate) fn in_system_call(process: i32, call: &str) -> Option<String> {
     let mut words = call.split_ascii_whitespace();
     let number: i64 = words.next()?.parse().ok()?;
     let &(_, name, timeout) = WAITS.iter().find(|(known, ..)| *known == number)?;
@@ -58,9 +68,18 @@ pub(crate) fn in_system_call(process: i32, call: &str) -> Option<&'static str> {
             }
         },
         Timeout::Milliseconds(index) => argument(index)? as i32 >= 0,
+        Timeout::OfSocket => {
+            let socket = TcpStream::from(descriptor_of(process, argument(0)? as i32)?);
+            socket.read_timeout().ok()??;
+            return Some(format!("uses {name} with a socket's timeout, which stays on real time"));
+        }
         Timeout::Hidden => true,
     };
-    has_timeout.then_some(name)
+    has_timeout.then(|| without_library(name))
+}
+
+pub(crate) fn without_library(call: &str) -> String {
+    format!("uses {call} without the C library, so its timers stay on real time")
 }
 
 fn seconds_at(process: i32, address: u64) -> Option<i64> {

@@ -36,13 +36,7 @@ unsafe extern "C" {
     ) -> Pointer;
     pub(crate) fn signal(number: i32, handler: extern "C" fn(i32)) -> Pointer;
     pub(crate) fn pthread_sigmask(how: i32, set: &SignalSet, old: Pointer) -> i32;
-    pub(crate) fn setsockopt(
-        file: i32,
-        level: i32,
-        name: i32,
-        value: *const u8,
-        length: u32,
-    ) -> i32;
+    pub(crate) fn fcntl(file: i32, command: i32, ...) -> i32;
     pub(crate) fn close(file: i32) -> i32;
 }
 

@@ -54,6 +54,10 @@ pub(crate) const fn timespec(nanoseconds: i64) -> Timespec {
     [nanoseconds / SECOND, nanoseconds % SECOND]
 }
 
+pub(crate) const fn nanoseconds([seconds, microseconds]: Timeval) -> i64 {
+    seconds.saturating_mul(SECOND).saturating_add(microseconds.saturating_mul(1_000))
+}
+
 unsafe fn read(clock: i32) -> Timespec {
     shared().reads.fetch_add(1, Relaxed);
     spinning::count_read(now());

@@ -11,6 +11,7 @@ mod c_library;
 mod clocks;
 mod growing_work;
 mod shared;
+mod socket_timeouts;
 mod sockets;
 mod spinning;
 mod timeouts;

@@ -26,6 +26,8 @@ pub(crate) struct SharedClock {
     /// The bot has made timers that the kernel runs on real time.
     pub(crate) has_timerfd: AtomicBool,
     pub(crate) has_alarm: AtomicBool,
+    /// Only then is it worth asking each socket for its timeout.
+    pub(crate) has_socket_timeout: AtomicBool,
     /// The timers from this index on have never been used.
     pub(crate) timers_used: AtomicUsize,
     pub(crate) timers: [Timer; TIMERS_MAX],

@@ -6,6 +6,7 @@ use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
 use crate::clocks::shared;
+use crate::socket_timeouts::{SO_RCVTIMEO, SO_SNDTIMEO, setsockopt, with_timeout};
 use crate::spinning;
 
 const UNTRACKED: u8 = 0;
@@ -18,7 +19,7 @@ static STATES: [AtomicU8; 65_536] = [const { AtomicU8::new(UNTRACKED) }; _];
 const BINANCE_PORTS: [u16; 3] = [443, 9443, 9000];
 const AF_INET: u16 = 2;
 const AF_INET6: u16 = 10;
-const SOL_SOCKET: i32 = 1;
+pub(crate) const SOL_SOCKET: i32 = 1;
 const SO_TYPE: i32 = 3;
 const SO_ERROR: i32 = 4;
 const SOCK_STREAM: i32 = 1;
@@ -76,7 +77,7 @@ unsafe extern "C" fn connect(file: i32, address: *const Address, length: u32) ->
 
 /// A program asks for the error of a socket when its connection has been made.
 #[unsafe(no_mangle)]
-unsafe extern "C" fn getsockopt(
+pub(crate) unsafe extern "C" fn getsockopt(
     file: i32,
     level: i32,
     name: i32,
@@ -108,14 +109,14 @@ unsafe extern "C" fn getaddrinfo(
     result
 }
 
-unsafe fn sending(file: i32, send: impl FnOnce() -> isize) -> isize {
+unsafe fn sending(file: i32, flags: i32, send: impl Fn() -> isize) -> isize {
     set_awaited(file, true);
-    send()
+    with_timeout(file, SO_SNDTIMEO, flags, send)
 }
 
-unsafe fn receiving(file: i32, receive: impl FnOnce() -> isize) -> isize {
+unsafe fn receiving(file: i32, flags: i32, receive: impl Fn() -> isize) -> isize {
     let was_quiet = set_awaited(file, true);
-    let result = receive();
+    let result = with_timeout(file, SO_RCVTIMEO, flags, receive);
     if was_quiet || result >= 0 || *errno() != EAGAIN {
         set_awaited(file, false);
     }
@@ -123,24 +124,26 @@ unsafe fn receiving(file: i32, receive: impl FnOnce() -> isize) -> isize {
 }
 
 macro_rules! track {
-    ($($direction:ident $name:ident($($argument:ident: $type:ty),*);)*) => {$(
+    ($($direction:ident $name:ident($($argument:ident: $type:ty),*), $flags:expr;)*) => {$(
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name(file: i32, data: Pointer, $($argument: $type),*) -> isize {
             spinning::end_streak();
-            $direction(file, || real!($name(file, data, $($argument),*)))
+            $direction(file, $flags, || real!($name(file, data, $($argument),*)))
         }
     )*};
 }
 
 track! {
-    sending write(length: usize);
-    sending writev(count: i32);
-    sending send(length: usize, flags: i32);
-    sending sendto(length: usize, flags: i32, address: Pointer, address_length: u32);
-    sending sendmsg(flags: i32);
-    receiving read(length: usize);
-    receiving readv(count: i32);
-    receiving recv(length: usize, flags: i32);
-    receiving recvfrom(length: usize, flags: i32, address: Pointer, address_length: Pointer);
-    receiving recvmsg(flags: i32);
+    sending write(length: usize), 0;
+    sending writev(count: i32), 0;
+    sending send(length: usize, flags: i32), flags;
+    sending sendto(length: usize, flags: i32, address: Pointer, address_length: u32), flags;
+    sending sendmsg(flags: i32), flags;
+    receiving read(length: usize), 0;
+    receiving __read_chk(length: usize, size: usize), 0;
+    receiving readv(count: i32), 0;
+    receiving recv(length: usize, flags: i32), flags;
+    receiving __recv_chk(length: usize, size: usize, flags: i32), flags;
+    receiving recvfrom(length: usize, flags: i32, address: Pointer, address_length: Pointer), flags;
+    receiving recvmsg(flags: i32), flags;
 }

@@ -40,7 +40,7 @@ fn with_wake_signal(mask: Mask<'_>) -> Option<SignalSet> {
 }
 
 /// Runs `wait` with a timeout that ends at the deadline, whether it is read as a span or as a time.
-unsafe fn with_timer(deadline: i64, wait: impl FnOnce(*const Timespec) -> i32) -> i32 {
+pub(crate) unsafe fn with_timer<T>(deadline: i64, wait: impl FnOnce(*const Timespec) -> T) -> T {
     if deadline <= now() {
         return wait(&[0, 0]);
     } else if deadline == NEVER {
