@@ -61,12 +61,7 @@ impl ClockControl {
 
     /// What may make the result wrong, or make it differ between runs.
     pub fn warnings(&self) -> BTreeSet<String> {
-        let mut warnings = self.warnings.clone();
-        if self.clock.usage().has_alarm {
-            warnings
-                .insert("The bot has set an alarm signal, which stays on real time.".to_owned());
-        }
-        warnings
+        self.warnings.clone()
     }
 
     /// Describes a part of the bot that would miss the time that is skipped.

@@ -273,11 +273,8 @@ impl ProcessTree {
                 continue;
             }
             if process.descriptors_listed.is_none_or(|time| time.elapsed() > DESCRIPTORS_INTERVAL) {
-                if real_timeouts::has_timerfd(id) {
-                    return Some(UnseenWait {
-                        name: name_of(id),
-                        cause: real_timeouts::without_library("timerfd"),
-                    });
+                if let Some(cause) = real_timeouts::kernel_timer(id) {
+                    return Some(UnseenWait { name: name_of(id), cause });
                 }
                 process.descriptors_listed = Some(Instant::now());
             }

@@ -78,7 +78,7 @@ pub(crate) fn in_system_call(process: i32, call: &str) -> Option<String> {
     has_timeout.then(|| without_library(name))
 }
 
-pub(crate) fn without_library(call: &str) -> String {
+fn without_library(call: &str) -> String {
     format!("uses {call} without the C library, so its timers stay on real time")
 }
 
@@ -88,7 +88,23 @@ fn seconds_at(process: i32, address: u64) -> Option<i64> {
     Some(i64::from_ne_bytes(bytes))
 }
 
-pub(crate) fn has_timerfd(process: i32) -> bool {
+/// Describes a timer that the kernel runs for the process.
+pub(crate) fn kernel_timer(process: i32) -> Option<String> {
+    if has_timerfd(process) {
+        return Some(without_library("timerfd"));
+    }
+    has_posix_timer(process).then(|| "uses timer_create, whose timers stay on real time".to_owned())
+}
+
+fn has_posix_timer(process: i32) -> bool {
+    let read = |file| fs::read_to_string(format!("/proc/{process}/{file}")).unwrap_or_default();
+    let timers = read("timers");
+    let mut clocks = timers.lines().filter_map(|line| line.strip_prefix("ClockID: "));
+    // The clocks of CPU time are negative. Whoever starts a bot with `timeout` means real time.
+    clocks.any(|clock| !clock.starts_with('-')) && read("comm") != "timeout\n"
+}
+
+fn has_timerfd(process: i32) -> bool {
     let descriptors = fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();
     let mut targets = descriptors.filter_map(|entry| fs::read_link(entry.path()).ok());
     targets.any(|target| target.as_os_str() == "anon_inode:[timerfd]")

@@ -10,6 +10,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::{env, io};
 
 use memmap2::MmapRaw;
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::linux::signal_thread;
 use crate::process_tree::{ProcessTree, RealClockProcess, UnseenWait};
@@ -26,10 +27,11 @@ pub struct VirtualClock {
     file: PathBuf,
 }
 
-/// A thread that waits with a timeout. Timers sort in the order in which they have to expire.
+/// A thread that waits with a timeout, or an alarm. Timers sort in the order in which they have to expire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Timer {
     pub deadline: u64,
+    /// Negative for an alarm.
     pub thread: i32,
     pub process: i32,
     index: usize,
@@ -47,7 +49,6 @@ pub struct Usage {
     /// Responses of servers other than the exchange.
     pub awaited_responses: i32,
     pub has_timerfd: bool,
-    pub has_alarm: bool,
 }
 
 /// The environment variable that loads a library before those that it names already.
@@ -128,7 +129,6 @@ impl VirtualClock {
             clock_reads: shared.reads.load(SeqCst),
             awaited_responses: shared.awaited.load(SeqCst),
             has_timerfd: shared.has_timerfd.load(SeqCst),
-            has_alarm: shared.has_alarm.load(SeqCst),
         }
     }
 
@@ -152,8 +152,8 @@ impl VirtualClock {
         let used = self.shared().timers.iter().take(self.shared().timers_used.load(SeqCst));
         used.enumerate().filter_map(|(index, timer)| {
             let thread = Some(timer.thread.load(SeqCst)).filter(|it| *it != 0)?;
-            let process = tree.process_of(thread);
-            if process.is_none() && !Path::new(&format!("/proc/{thread}")).exists() {
+            let process = tree.process_of(thread.abs());
+            if process.is_none() && !Path::new(&format!("/proc/{}", thread.abs())).exists() {
                 let _ = timer.thread.compare_exchange(thread, 0, SeqCst, SeqCst);
             }
             let deadline = timer.deadline.load(SeqCst).cast_unsigned();
@@ -178,8 +178,26 @@ impl VirtualClock {
         {
             return;
         }
+        if timer.thread < 0 {
+            return self.send_alarm(timer);
+        }
         shared.real_deadline[0].store(0, SeqCst);
         // The thread may have been killed just now.
         let _ = signal_thread(timer.process, timer.thread, WAKE_SIGNAL);
+    }
+
+    fn send_alarm(&self, timer: Timer) {
+        let shared = &self.shared().timers[timer.index];
+        let interval = shared.interval.load(SeqCst);
+        if interval > 0 {
+            // As in the kernel, the intervals that were missed give no signals.
+            let now = self.now().cast_signed();
+            let last = now - (now - timer.deadline.cast_signed()) % interval;
+            shared.deadline.store(last.saturating_add(interval), SeqCst);
+        } else {
+            shared.thread.store(0, SeqCst);
+        }
+        // The process may have ended just now.
+        let _ = Pid::from_raw(timer.process).map(|process| kill_process(process, Signal::ALARM));
     }
 }

@@ -21,6 +21,7 @@ unsafe extern "C" {
     #[link_name = "__errno_location"]
     pub(crate) fn errno() -> *mut i32;
     pub(crate) fn getenv(name: *const c_char) -> *const c_char;
+    pub(crate) fn getpid() -> i32;
     pub(crate) fn gettid() -> i32;
     pub(crate) fn pthread_self() -> usize;
     pub(crate) fn clock_gettime(clock: i32, time: &mut Timespec) -> i32;

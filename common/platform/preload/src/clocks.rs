@@ -106,15 +106,3 @@ unsafe extern "C" fn timerfd_create(clock: i32, flags: i32) -> i32 {
     shared().has_timerfd.store(true, SeqCst);
     real!(timerfd_create(clock, flags))
 }
-
-#[unsafe(no_mangle)]
-unsafe extern "C" fn alarm(seconds: u32) -> u32 {
-    shared().has_alarm.fetch_or(seconds > 0, SeqCst);
-    real!(alarm(seconds))
-}
-
-#[unsafe(no_mangle)]
-unsafe extern "C" fn setitimer(which: i32, new: Pointer, old: Pointer) -> i32 {
-    shared().has_alarm.fetch_or(which == REALTIME, SeqCst);
-    real!(setitimer(which, new, old))
-}

@@ -8,6 +8,7 @@
 
 #[macro_use]
 mod c_library;
+mod alarms;
 mod clocks;
 mod growing_work;
 mod shared;

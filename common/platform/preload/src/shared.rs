@@ -25,7 +25,6 @@ pub(crate) struct SharedClock {
     pub(crate) awaited: AtomicI32,
     /// The bot has made timers that the kernel runs on real time.
     pub(crate) has_timerfd: AtomicBool,
-    pub(crate) has_alarm: AtomicBool,
     /// Only then is it worth asking each socket for its timeout.
     pub(crate) has_socket_timeout: AtomicBool,
     /// The timers from this index on have never been used.
@@ -35,9 +34,11 @@ pub(crate) struct SharedClock {
 
 #[repr(C)]
 pub(crate) struct Timer {
-    /// The id of the waiting thread; 0 if the timer is free.
+    /// The id of the waiting thread; 0 if the timer is free. An alarm has the negated id of its process.
     pub(crate) thread: AtomicI32,
     pub(crate) deadline: AtomicI64,
+    /// An alarm repeats after this time, unless it is 0.
+    pub(crate) interval: AtomicI64,
     /// The `timespec` that the real wait gets: far in the future, and 0 once the timer has expired. A condition
     /// variable goes on waiting after a signal, but reads this again first.
     pub(crate) real_deadline: [AtomicI64; 2],

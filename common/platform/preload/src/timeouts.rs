@@ -6,7 +6,7 @@ use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
 use crate::clocks::{MONOTONIC, REALTIME, SECOND, epoch, now, shared, timespec};
-use crate::shared::{FAR_FUTURE_S, WAKE_SIGNAL};
+use crate::shared::{FAR_FUTURE_S, Timer, WAKE_SIGNAL};
 use crate::sockets;
 
 type Timeout<'a> = Option<&'a Timespec>;
@@ -39,6 +39,17 @@ fn with_wake_signal(mask: Mask<'_>) -> Option<SignalSet> {
     Some(mask)
 }
 
+pub(crate) unsafe fn new_timer(owner: i32, deadline: i64) -> &'static Timer {
+    let mut timers = shared().timers.iter().zip(1..);
+    let free =
+        timers.find(|(timer, _)| timer.thread.compare_exchange(0, owner, SeqCst, SeqCst).is_ok());
+    let Some((timer, used)) = free else { fail(c"it has too many threads") };
+    shared().timers_used.fetch_max(used, SeqCst);
+    timer.deadline.store(deadline, SeqCst);
+    timer.real_deadline[0].store(FAR_FUTURE_S, SeqCst);
+    timer
+}
+
 /// Runs `wait` with a timeout that ends at the deadline, whether it is read as a span or as a time.
 pub(crate) unsafe fn with_timer<T>(deadline: i64, wait: impl FnOnce(*const Timespec) -> T) -> T {
     if deadline <= now() {
@@ -49,12 +60,7 @@ pub(crate) unsafe fn with_timer<T>(deadline: i64, wait: impl FnOnce(*const Times
     let mut wake_signal = SignalSet::default();
     wake_signal[0] = WAKE_BIT;
     pthread_sigmask(SIG_UNBLOCK, &wake_signal, null_mut());
-    let (thread, mut timers) = (gettid(), shared().timers.iter().zip(1..));
-    let free = timers.find(|it| it.0.thread.compare_exchange(0, thread, SeqCst, SeqCst).is_ok());
-    let Some((timer, used)) = free else { fail(c"it has too many threads") };
-    shared().timers_used.fetch_max(used, SeqCst);
-    timer.deadline.store(deadline, SeqCst);
-    timer.real_deadline[0].store(FAR_FUTURE_S, SeqCst);
+    let timer = new_timer(gettid(), deadline);
     let result = wait(timer.real_deadline.as_ptr().cast());
     timer.thread.store(0, SeqCst);
     result
