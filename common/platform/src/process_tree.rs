@@ -38,7 +38,8 @@ pub struct ProcessTree {
     unrelated: BTreeSet<i32>,
     /// The one that was last seen working comes first.
     threads: Vec<Thread>,
-    load: File,
+    /// It ends with the last id that the system has given out. `None` if it does not, as in gVisor.
+    load: Option<File>,
     packets: Option<File>,
     /// The last id that the system had given out at the last scan, if that scan is still complete.
     scanned_to: Option<String>,
@@ -51,8 +52,25 @@ struct Thread {
     id: i32,
     process: i32,
     stat: File,
-    /// It shows the system call in which the thread sleeps. `None` if the kernel does not tell.
+    /// It shows the system call in which the thread sleeps. `None` until it could be opened.
     call: Option<File>,
+}
+
+impl Thread {
+    /// Describes a wait of the sleeping thread that has, or may have, a timeout on the real clock.
+    fn real_timeout(&mut self, buffer: &mut [u8]) -> Option<String> {
+        let path = || format!("/proc/{}/task/{}/syscall", self.process, self.id);
+        if self.call.is_none() {
+            self.call = File::open(path()).ok();
+        }
+        let call = self.call.as_ref().map_or("", |file| read(file, buffer));
+        if call.is_empty() {
+            let error =
+                fs::read(path()).err().map_or("it is empty".to_owned(), |error| error.to_string());
+            return Some(format!("may wait on real time, which {} does not show: {error}", path()));
+        }
+        real_timeouts::in_system_call(self.process, call)
+    }
 }
 
 #[derive(Default)]
@@ -118,7 +136,7 @@ impl ProcessTree {
             processes: BTreeMap::new(),
             unrelated: BTreeSet::new(),
             threads: Vec::new(),
-            load: File::open("/proc/loadavg")?,
+            load: Some(File::open("/proc/loadavg")?).filter(shows_new_threads),
             packets: File::open("/proc/net/softnet_stat").ok(),
             scanned_to: None,
             empty_inputs: BTreeSet::new(),
@@ -147,8 +165,9 @@ impl ProcessTree {
             self.threads.get_mut(..=working).into_iter().for_each(|it| it.rotate_right(1));
             return false;
         }
-        let last_id = read(&self.load, &mut self.buffer).rsplit(' ').next().map(str::to_owned);
-        let is_asleep = (last_id == self.scanned_to || !self.scan())
+        let last_id = self.load.as_ref().and_then(last_id);
+        let is_complete = last_id.is_some() && last_id == self.scanned_to;
+        let is_asleep = (is_complete || !self.scan())
             && self.processes.iter().all(|(id, process)| process.cpu_time == cpu_time_of(*id));
         if is_asleep {
             self.scanned_to = last_id;
@@ -212,8 +231,7 @@ impl ProcessTree {
                 let is_named = |name: &str| self.own_threads.iter().any(|it| name.starts_with(it));
                 let is_watched = process != self.own_id || is_named(&name_of(id));
                 if is_watched && live_state(read(&stat, &mut self.buffer)).is_some() {
-                    let call = File::open(format!("/proc/{process}/task/{id}/syscall")).ok();
-                    self.threads.push(Thread { id, process, stat, call });
+                    self.threads.push(Thread { id, process, stat, call: None });
                 }
             }
         }
@@ -282,20 +300,26 @@ impl ProcessTree {
             if process.cpu_time.is_some() && process.cpu_time == process.cpu_time_examined {
                 continue;
             }
-            let threads = self
+            let mut threads = self
                 .threads
-                .iter()
+                .iter_mut()
                 .filter(|thread| thread.process == id && !with_timer.contains(&thread.id));
-            for file in threads.filter_map(|thread| thread.call.as_ref()) {
-                if let Some(cause) = real_timeouts::in_system_call(id, read(file, &mut self.buffer))
-                {
-                    return Some(UnseenWait { name: name_of(id), cause });
-                }
+            if let Some(cause) = threads.find_map(|thread| thread.real_timeout(&mut self.buffer)) {
+                return Some(UnseenWait { name: name_of(id), cause });
             }
             process.cpu_time_examined = process.cpu_time;
         }
         None
     }
+}
+
+fn last_id(load: &File) -> Option<String> {
+    read(load, &mut [0; 128]).rsplit(' ').next().map(str::to_owned)
+}
+
+fn shows_new_threads(load: &File) -> bool {
+    let before = last_id(load);
+    std::thread::spawn(|| ()).join().is_ok() && last_id(load) != before
 }
 
 fn clock_use(process: i32, clock: &Path) -> io::Result<ClockUse> {

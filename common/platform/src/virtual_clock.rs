@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use std::sync::atomic::Ordering::SeqCst;
 use std::{env, io};
 
-use memmap2::MmapRaw;
+use memmap2::{MmapOptions, MmapRaw};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::linux::signal_thread;
@@ -67,6 +67,14 @@ impl VirtualClock {
             ));
         }
         fs::write(path.with_extension("so"), LIBRARY)?;
+        let library = File::open(path.with_extension("so"))?;
+        // SAFETY: the map is dropped without being read.
+        if let Err(error) = unsafe { MmapOptions::new().map_exec(&library) } {
+            return Err(io::Error::other(format!(
+                "a library in {} cannot be executed ({error}): set TMPDIR to a folder that is not mounted noexec",
+                folder.display()
+            )));
+        }
         fs::write(&path, vec![0; size_of::<SharedClock>()])?;
         let map = MmapRaw::map_raw(&File::options().read(true).write(true).open(&path)?)?;
         let clock = VirtualClock { map, file: path };
@@ -75,10 +83,23 @@ impl VirtualClock {
         Ok(clock)
     }
 
-    /// Whether this system's shell can load the library. That of Alpine Linux cannot, and neither can its other programs.
-    pub fn is_loadable(&self) -> bool {
-        let output = Command::new("sh").args(["-c", ":"]).envs(self.variables()).output();
-        output.map_or(true, |output| output.status.success() && output.stderr.is_empty())
+    /// What this system's shell says if it cannot load the library, as in Alpine Linux. Its other warnings do not count.
+    pub fn load_error(&self) -> Option<String> {
+        let output = Command::new("sh").args(["-c", ":"]).envs(self.variables()).output().ok()?;
+        let said = String::from_utf8_lossy(&output.stderr);
+        let library = self.file.with_extension("so").display().to_string();
+        let line = match said.lines().find(|line| line.contains(&library)) {
+            Some(line) => line,
+            None if output.status.success() => return None,
+            None => said.lines().last().unwrap_or_default(),
+        };
+        // The library's own message is written for a backtest, and has its cause between these marks.
+        let own = line.split_once("the bot: ").and_then(|(_, rest)| rest.split(';').next());
+        Some(format!(
+            "`sh` cannot load the clock library ({}): {}",
+            output.status,
+            own.unwrap_or(line)
+        ))
     }
 
     /// The ports on which the bot reaches the exchange, up to four. Others belong to servers that keep the real clock.

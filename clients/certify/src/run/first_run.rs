@@ -54,9 +54,10 @@ fn run_simulated<'a>(
     calm: &Scenario,
     progress: &mut Progress,
 ) -> Result<Option<FirstRun<'a>>> {
-    if VirtualClock::create(plan.folder, 0).is_ok_and(|clock| !clock.is_loadable()) {
-        let cause = "the clock library needs glibc 2.30 or newer, which this system or image lacks";
-        return Err(Uncontrolled(cause.to_owned()).into());
+    if let Some(cause) =
+        VirtualClock::create(plan.folder, 0).ok().and_then(|clock| clock.load_error())
+    {
+        return Err(Uncontrolled(cause).into());
     }
     let mut plan = Plan { timing: Timing::Simulated { pause: 0 }, ..plan };
     let mut standing = None;
