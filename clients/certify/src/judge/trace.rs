@@ -150,6 +150,18 @@ impl Trace {
         trace
     }
 
+    /// The trace of the same run, had it ended at this time after its last market step.
+    pub(crate) fn until(&self, end: Millis) -> Trace {
+        let mut trace = Trace { end: end.min(self.end), ..self.clone() };
+        for times in [&mut trace.orders, &mut trace.cancels, &mut trace.requests] {
+            times.retain(|time| *time <= end);
+        }
+        for states in trace.states.values_mut() {
+            states.retain(|state| state.time <= end);
+        }
+        trace
+    }
+
     /// The states that applied at some moment of this time.
     pub(super) fn during(&self, key: &PositionKey, time: Range<Millis>) -> &[State] {
         let all = self.states.get(key).map_or(&[][..], Vec::as_slice);

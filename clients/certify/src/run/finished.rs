@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::{Context, Result};
 use cli_support::text::count;
@@ -47,8 +46,6 @@ pub(super) struct FinishedRun {
     pub(super) warnings: BTreeSet<String>,
     /// Its clock never followed real time.
     pub(super) is_repeatable: bool,
-    /// From the start of its exchange.
-    pub(super) real_time: Duration,
     pub(super) folder: TempDir,
 }
 

@@ -5,9 +5,9 @@ use bot_runner::clock_control::Uncontrolled;
 use platform::virtual_clock::VirtualClock;
 
 use super::finished::FinishedRun;
-use super::group::Group;
+use super::group::{Group, GroupId};
 use super::job::{Job, Plan, Role};
-use super::pool;
+use super::pool::{self, Queue};
 use super::progress::Progress;
 use super::replay::{Replay, acts_alike};
 use super::signals::{exit_time, has_order, has_shown_little};
@@ -131,6 +131,12 @@ fn run_calm(
     scenario: &Scenario,
     progress: &mut Progress,
 ) -> Result<Option<FinishedRun>> {
-    let job = Job { scenario, role: Role::Calm, group: &Group::default() };
-    pool::run(plan, &[job], progress).pop().flatten().transpose()
+    let group = Group::new(GroupId::Shared);
+    let queue = Queue { jobs: [Job::new(scenario, Role::Calm, &group)].into(), expected: 0 };
+    let mut run = None;
+    pool::run(plan, queue, progress, &mut |_, result, _| {
+        run = Some(result);
+        Ok(())
+    })?;
+    run.transpose()
 }

@@ -9,7 +9,7 @@ use bot_runner::problems::Problem;
 use super::group::{Group, Length};
 use super::timing::Timing;
 use crate::judge::Habits;
-use crate::options::Certify;
+use crate::options::{Certify, SEED_DEFAULT};
 use crate::scenario::Scenario;
 use crate::variants::Controls;
 
@@ -28,6 +28,11 @@ pub(super) struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
+    /// Each further seed moves the faults to later requests and times.
+    pub(super) fn moment(self) -> usize {
+        self.seed.abs_diff(SEED_DEFAULT) as usize
+    }
+
     pub(super) fn searching(self, patience_factor: u64) -> Plan<'a> {
         Plan { options: self.moving, timing: Timing::Search { patience_factor }, ..self }
     }
@@ -56,21 +61,22 @@ pub(super) struct Job<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) role: Role,
     pub(super) group: &'a Group,
+    /// The run that a last control run must outlast. `None` if it runs beside its group.
+    pub(super) length: Option<Length>,
 }
 
-impl Job<'_> {
+impl<'a> Job<'a> {
+    pub(super) fn new(scenario: &'a Scenario, role: Role, group: &'a Group) -> Job<'a> {
+        Job { scenario, role, group, length: None }
+    }
+
     /// False for a last control run once it is certain that no run has had its market steps.
     pub(super) fn is_needed(&self) -> bool {
         !matches!(self.role, Role::LastControl(steps) if !self.group.needs_more(steps, Length::default()))
     }
 
-    /// Whether it depends on runs that have not ended.
-    pub(super) fn awaits_others(&self) -> bool {
-        match self.role {
-            Role::Fault => self.group.first_control.get().is_none(),
-            Role::LastControl(_) => self.group.has_unfinished_runs(),
-            Role::Calm | Role::FirstControl => false,
-        }
+    pub(super) fn awaits_first_control(&self) -> bool {
+        self.role == Role::Fault && self.group.first_control.get().is_none()
     }
 
     pub(super) fn name(&self) -> String {

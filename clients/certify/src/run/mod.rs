@@ -2,6 +2,7 @@
 
 mod belief;
 mod calm_steps;
+mod estimate;
 mod exchange;
 mod finished;
 mod first_run;
@@ -13,6 +14,7 @@ mod observer;
 mod pool;
 mod progress;
 mod replay;
+mod schedule;
 mod setup;
 mod signals;
 mod skipping;
@@ -22,9 +24,7 @@ mod timing;
 mod trial;
 mod venue;
 
-use std::collections::BTreeSet;
 use std::path::Path;
-use std::ptr;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
@@ -32,18 +32,15 @@ use anyhow::{Context, Result};
 use bot_runner::generated;
 use bot_runner::problems::Problem;
 
-use crate::judge::{Habits, Outcome};
-use crate::options::{Certify, SEED_DEFAULT};
+use crate::judge::Habits;
+use crate::options::Certify;
 use crate::scenario::{Scenario, rule_name};
-use crate::text::duration;
-use crate::variants::Controls;
 use crate::verdict::Verdict;
-use calm_steps::CALM_STEPS;
 use exchange::Exchange;
 use first_run::FirstRun;
-use group::Group;
-use job::{Job, Plan, Role};
+use job::Plan;
 use progress::Progress;
+use schedule::Calm;
 use timing::Timing;
 
 /// Runs all scenarios, and calls `finished` with each verdict. After `stop` the running ones get none.
@@ -93,12 +90,6 @@ fn with_moving_market(options: &Certify) -> Certify {
     moving
 }
 
-/// One run with a fault, and its control runs unless it shares those of `calm`.
-struct Variant {
-    scenario: Scenario,
-    own_controls: Option<(Scenario, Group)>,
-}
-
 fn run_seed(
     plan: Plan<'_>,
     scenarios: &[Scenario],
@@ -107,112 +98,19 @@ fn run_seed(
 ) -> Result<()> {
     let (calm, others) = scenarios.split_first().context("no scenario")?;
     let Some(FirstRun { plan, run }) = first_run::run(plan, calm, progress)? else { return Ok(()) };
-    let shared = &Group::with_first_control(run.trace.clone());
-    let calm = Job { scenario: calm, role: Role::Calm, group: shared };
+    let pause = plan.timing.pause();
     let patience = plan.timing.patience(plan.options);
-    let habits =
-        &Habits::of(&run.record, &run.orders, run.trace.end).with_pause(plan.timing.pause());
-    let moment = plan.seed.abs_diff(SEED_DEFAULT) as usize;
-    let targets = run.requests().targets(&run.calm_steps, moment);
-    let calm_time = run.real_time;
-    let is_repeatable = run.is_repeatable;
-    let calm_trace = run.trace.clone();
-    let calm_orders = run.orders.clone();
-    let calm_verdict = run.verdict(
-        calm.scenario,
-        &Habits::default().with_pause(plan.timing.pause()),
-        &[],
-        patience,
-    )?;
-    finished(calm_verdict.clone())?;
-
-    let possible = others.iter().filter(|it| it.obstacle(habits).is_none());
-    let variants =
-        Vec::from_iter(possible.flat_map(|it| it.variants(&targets, moment)).map(|scenario| {
-            let has_own = scenario.controls() == Controls::Own;
-            Variant {
-                own_controls: has_own.then(|| (scenario.without_fault(), Group::default())),
-                scenario,
-            }
-        }));
-    let uncompared = Group::after(shared);
-    // On simulated time, a last control run needs no head start.
-    let workers = if plan.timing.is_simulated() { 0 } else { pool::workers(plan) };
-    let jobs = jobs(calm, &variants, &uncompared, workers);
-    if !variants.is_empty() {
-        let time = duration(pool::estimate(plan, &jobs, calm_time));
-        progress.notice(&format!("the other scenarios take about {time}, in {} runs", jobs.len()));
-    }
-    let results = pool::run(Plan { habits, ..plan }, &jobs, progress);
-    let (mut runs, controls): (Vec<_>, Vec<_>) =
-        jobs.iter().zip(results).partition(|it| it.0.role == Role::Fault);
-    let controls =
-        Vec::from_iter(controls.into_iter().filter_map(|(job, run)| Some((job, run?.ok()?))));
-    let mut used = BTreeSet::from_iter(targets.iter().map(|it| it.kind));
-    for (_, run) in &controls {
-        used.extend(run.requests().kinds().map(|it| it.1));
-    }
-
-    let mut of_calm = controls.iter().filter(|(job, _)| ptr::eq(job.group, shared));
-    let is_random = is_repeatable
-        && of_calm.any(|(_, run)| run.is_repeatable && run.differs_from(&calm_trace, &calm_orders));
-
-    for scenario in others {
-        let own =
-            runs.extract_if(.., |it| it.0.scenario.name == scenario.name).map(|(job, run)| {
-                let last = controls
-                    .iter()
-                    .filter(|it| it.0.role != Role::FirstControl && ptr::eq(it.0.group, job.group));
-                let first = job.group.first_control.get().into_iter().flatten();
-                let traces = Vec::from_iter(first.chain(last.map(|it| &it.1.trace)));
-                let verdict =
-                    run?.and_then(|it| it.verdict(job.scenario, habits, &traces, patience));
-                Some(
-                    verdict
-                        .unwrap_or_else(|error| Verdict::broken(job.scenario, &error))
-                        .compared_with(&calm_verdict),
-                )
-            });
-        let Some(mut verdicts) = own.collect::<Option<Vec<_>>>() else { continue };
-        verdicts.extend(
-            scenario
-                .obstacle(habits)
-                .map(|it| Verdict::without_run(scenario, Outcome::NotTried, &it)),
-        );
-        finished(Verdict { is_random, ..Verdict::merged(verdicts, scenario, &used) })?;
-    }
-    Ok(())
-}
-
-/// The jobs in the order in which they start. The longest tend to come first.
-fn jobs<'a>(
-    calm: Job<'a>,
-    variants: &'a [Variant],
-    uncompared: &'a Group,
-    workers: usize,
-) -> Vec<Job<'a>> {
-    let (mut early, mut late, mut controls) = (Vec::new(), Vec::new(), Vec::new());
-    for Variant { scenario, own_controls } in variants {
-        let (group, queue) = match own_controls {
-            Some((scenario, group)) => {
-                early.push(Job { scenario, role: Role::FirstControl, group });
-                controls.push(Job { scenario, role: Role::LastControl(0), group });
-                (group, &mut early)
-            }
-            None if scenario.controls() == Controls::None => (uncompared, &mut early),
-            None if scenario.target.is_none() => (calm.group, &mut early),
-            None => (calm.group, &mut late),
-        };
-        group.add_run();
-        queue.push(Job { scenario, role: Role::Fault, group });
-    }
-    let mut jobs = [early, late].concat();
-    // A last control run waits for the runs of its group, so it may start before them only if workers remain.
-    controls
-        .splice(..0, (0..=CALM_STEPS).map(|steps| Job { role: Role::LastControl(steps), ..calm }));
-    let at = jobs.len().saturating_sub(workers.saturating_sub(controls.len()));
-    jobs.splice(at..at, controls);
-    jobs
+    let habits = &Habits::of(&run.record, &run.orders, run.trace.end).with_pause(pause);
+    let calm = Calm {
+        scenario: calm,
+        trace: run.trace.clone(),
+        orders: run.orders.clone(),
+        targets: run.requests().targets(&run.calm_steps, plan.moment()),
+        is_repeatable: run.is_repeatable,
+        verdict: run.verdict(calm, &Habits::default().with_pause(pause), &[], patience)?,
+    };
+    finished(calm.verdict.clone())?;
+    schedule::run(Plan { habits, ..plan }, &calm, others, progress, finished)
 }
 
 /// Shows the rules of users' files to an exchange, so that a mistake in them appears at once.

@@ -1,27 +1,30 @@
 //! Runs many copies of the bot side by side, each with its own exchange.
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use protocol::MILLISECOND_NS;
 
+use super::estimate::Estimate;
 use super::finished::FinishedRun;
 use super::job::{Job, Plan, Role};
-use super::progress::Progress;
+use super::progress::{Progress, RunProgress};
 use super::trial::{SIMULATED_START, Trial};
-use crate::clock::{self, Millis};
+use crate::clock;
 use crate::simulation::Simulation;
+use crate::text::duration;
 
 /// A bot mostly waits, so many can share a core.
 const JOBS_PER_CORE: usize = 13;
 /// On simulated time it hardly waits.
 const SIMULATED_JOBS_PER_CORE: usize = 2;
 const JOBS_DEFAULT_MAX: usize = 40;
-/// A usual run lasts this many times as long as `calm`.
-const RUN_TO_CALM: u32 = 2;
+/// In real time, a usual run lasts for the patience and this much more.
+const REAL_TIME_BESIDE_PATIENCE: Duration = Duration::from_secs(20);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// A bot that has not connected after this time no longer holds up the start of the next. It has more time on a
 /// busy machine, where more starts would only slow it down further.
@@ -41,62 +44,83 @@ pub(super) fn workers(plan: Plan<'_>) -> usize {
     wanted.unwrap_or((cores() * per_core).min(JOBS_DEFAULT_MAX))
 }
 
-/// The real time that these jobs take, in whole seconds, if `calm` has taken `calm_time`.
-pub(super) fn estimate(plan: Plan<'_>, jobs: &[Job<'_>], calm_time: Duration) -> Millis {
-    let at_once =
-        if plan.timing.is_simulated() { workers(plan).min(cores()) } else { workers(plan) };
-    // In a moving market all runs last equally long. Otherwise they watch the bot for longer than `calm` does.
-    let factor = if plan.timing.is_standing() { RUN_TO_CALM } else { 1 };
-    let rounds = jobs.len().div_ceil(at_once) as u32;
-    (calm_time * factor * rounds).as_secs().max(1) * 1_000
+pub(super) struct Queue<'a> {
+    pub(super) jobs: VecDeque<Job<'a>>,
+    /// The number of jobs that are likely to be added.
+    pub(super) expected: usize,
 }
+
+impl<'a> Queue<'a> {
+    fn take_next(&mut self, plan: Plan<'_>) -> Option<Job<'a>> {
+        // On simulated time, a run that waited for another while it runs would last for a random time.
+        let can_start = |job: &Job<'_>| !plan.timing.is_simulated() || !job.awaits_first_control();
+        self.jobs.remove(self.jobs.iter().position(can_start)?)
+    }
+}
+
+/// Gets the result of a job, and may add jobs.
+type OnResult<'a, 'b> = dyn FnMut(Job<'a>, Result<FinishedRun>, &mut Queue<'a>) -> Result<()> + 'b;
 
 /// Starts the jobs in their order. A job has no result if the run was stopped before its end.
-pub(super) fn run(
+pub(super) fn run<'a>(
     plan: Plan<'_>,
-    jobs: &[Job<'_>],
+    mut queue: Queue<'a>,
     progress: &mut Progress,
-) -> Vec<Option<Result<FinishedRun>>> {
-    let (next, starts) =
-        (&AtomicUsize::new(0), &Starts { limit: cores(), began: Mutex::default() });
+    on_result: &mut OnResult<'a, '_>,
+) -> Result<()> {
+    let starts = &Starts { limit: cores(), began: Mutex::default() };
     let is_stopped = || plan.stop.load(Ordering::Acquire);
-    let take = || {
-        Some(next.fetch_add(1, Ordering::Relaxed)).filter(|it| *it < jobs.len() && !is_stopped())
-    };
-    let (sender, messages) = mpsc::channel();
-    let mut results = Vec::from_iter(jobs.iter().map(|_| None));
-    progress.add(jobs.len());
+    let has_faults = queue.jobs.iter().any(|job| job.role == Role::Fault);
+    let workers = workers(plan);
+    let real_run_time = Duration::from_secs(plan.options.patience) + REAL_TIME_BESIDE_PATIENCE;
+    let mut estimate =
+        Estimate::new(workers, (!plan.timing.is_simulated()).then_some(real_run_time));
+    let began = Instant::now();
+    let (sender, results) = mpsc::channel();
+    let mut running = Vec::new();
     thread::scope(|scope| {
-        for sender in vec![sender; workers(plan)] {
-            scope.spawn(move || {
-                while let Some(index) = take() {
-                    let _ = sender.send((index, None));
-                    let _ = sender.send((index, Some(run_one(plan, jobs[index], starts))));
-                }
-            });
-        }
         loop {
-            match messages.recv_timeout(POLL_INTERVAL) {
-                Ok((index, None)) => progress.start(&jobs[index].name()),
-                Ok((index, result)) => {
-                    progress.finish(&jobs[index].name());
-                    results[index] = result.filter(|_| !is_stopped());
-                }
-                Err(mpsc::RecvTimeoutError::Timeout) => progress.show(),
-                Err(mpsc::RecvTimeoutError::Disconnected) => break,
+            while running.len() < workers
+                && !is_stopped()
+                && let Some(job) = queue.take_next(plan)
+            {
+                let run = Arc::new(RunProgress::new(job.name()));
+                let sender = sender.clone();
+                running.push(Arc::clone(&run));
+                scope
+                    .spawn(move || drop(sender.send((job, run_one(plan, job, starts, &run), run))));
+            }
+            if running.is_empty() {
+                return Ok(());
+            }
+            let waiting = queue.jobs.len() + queue.expected;
+            let times = Vec::from_iter(running.iter().map(|run| run.began.elapsed()));
+            if has_faults && let Some(total) = estimate.poll(began.elapsed(), &times, waiting) {
+                let runs = estimate.ended_runs() + running.len() + waiting;
+                let total = duration(total.as_secs().max(1) * 1_000);
+                progress.notice(&format!("the other scenarios take about {total}, in {runs} runs"));
+            }
+            progress.show(&running, waiting);
+            let Ok((job, result, run)) = results.recv_timeout(POLL_INTERVAL) else { continue };
+            running.retain(|other| !Arc::ptr_eq(other, &run));
+            estimate.add_run(run.began.elapsed());
+            progress.finish(&run);
+            if !is_stopped() {
+                on_result(job, result, &mut queue)
+                    .inspect_err(|_| plan.stop.store(true, Ordering::Release))?;
             }
         }
-    });
-    results
+    })
 }
 
-fn run_one(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun> {
-    // On simulated time, a run that waited for another while it runs would last for a random time.
-    while plan.timing.is_simulated() && job.awaits_others() && !plan.stop.load(Ordering::Acquire) {
-        thread::sleep(POLL_INTERVAL / 10);
-    }
+fn run_one(
+    plan: Plan<'_>,
+    job: Job<'_>,
+    starts: &Starts,
+    progress: &RunProgress,
+) -> Result<FinishedRun> {
     ensure_needed(job)?;
-    let result = run_trial(plan.for_job(job), job, starts);
+    let result = run_trial(plan.for_job(job), job, starts, progress);
     let run = result.as_ref().ok();
     match job.role {
         Role::Calm | Role::FirstControl => {
@@ -111,13 +135,18 @@ fn run_one(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun>
     result
 }
 
-fn run_trial(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun> {
+fn run_trial(
+    plan: Plan<'_>,
+    job: Job<'_>,
+    starts: &Starts,
+    progress: &RunProgress,
+) -> Result<FinishedRun> {
     if plan.timing.is_simulated() {
         let simulation = Simulation::new(plan.folder, SIMULATED_START * MILLISECOND_NS, plan.stop)?;
-        return clock::run_with(Some(simulation), || Trial::start(plan, job)?.run(|| ()));
+        return clock::run_with(Some(simulation), || Trial::start(plan, job, progress)?.run(|| ()));
     }
     let turn = starts.wait_for_turn(plan.stop)?;
-    Trial::start(plan, job)?.run(|| starts.end_turn(turn))
+    Trial::start(plan, job, progress)?.run(|| starts.end_turn(turn))
 }
 
 fn ensure_needed(job: Job<'_>) -> Result<()> {

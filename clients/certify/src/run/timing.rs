@@ -67,6 +67,11 @@ impl Timing {
         if let Timing::Moving(replay) = self { replay.history } else { 0 }
     }
 
+    /// In a moving market, all control runs last at least until this time.
+    pub(super) fn earliest_end(self) -> Millis {
+        if let Timing::Moving(replay) = self { replay.end } else { 0 }
+    }
+
     pub(super) fn pause(self) -> Millis {
         match self {
             Timing::Simulated { pause } | Timing::Moving(Replay { pause, .. }) => pause,

@@ -22,6 +22,7 @@ use super::calm_steps::CALM_STEPS;
 use super::finished::FinishedRun;
 use super::group::Length;
 use super::job::{Job, Plan, Role};
+use super::progress::RunProgress;
 use super::setup::Setup;
 use super::signals::{exit_time, has_order};
 use super::skipping::Skipping;
@@ -68,7 +69,7 @@ pub(super) struct Trial<'a> {
     steps: Steps<'a>,
     skipping: Skipping,
     output: Output,
-    created: Instant,
+    progress: &'a RunProgress,
     started: Millis,
     patience: Millis,
     /// When a bot that has ended is started again.
@@ -83,9 +84,12 @@ pub(super) struct Trial<'a> {
 
 impl<'a> Trial<'a> {
     /// Starts the exchange and the bot.
-    pub(super) fn start(plan: Plan<'a>, job: Job<'a>) -> Result<Trial<'a>> {
+    pub(super) fn start(
+        plan: Plan<'a>,
+        job: Job<'a>,
+        progress: &'a RunProgress,
+    ) -> Result<Trial<'a>> {
         let Plan { options, seed, .. } = plan;
-        let created = Instant::now();
         let folder = TempDir::with_prefix_in(format!("{}-{seed}-", job.name()), plan.folder)?;
         let mut setup = Setup::start(plan, job.scenario, folder.path())?;
         let patience = plan.timing.patience(options);
@@ -100,7 +104,7 @@ impl<'a> Trial<'a> {
             steps,
             skipping: Skipping::default(),
             output: Output::default(),
-            created,
+            progress,
             started: now(),
             patience,
             restart: None,
@@ -200,6 +204,7 @@ impl<'a> Trial<'a> {
             if has_ended || self.setup.observer.gap.is_some() || self.has_ended()? {
                 return Ok(());
             }
+            self.progress.set_market_time(now() - self.started);
             self.setup.keep_market_alive()?;
             self.let_time_pass()?;
         }
@@ -301,7 +306,10 @@ impl<'a> Trial<'a> {
         let has_ordered_once =
             orders.values().all(|it| Some(it.accepted.saturating_sub(TIMING_NOISE)) < first_order);
         match role {
-            Role::LastControl(steps) => Ok(!group.needs_more(steps, length)),
+            Role::LastControl(steps) => Ok(match self.job.length {
+                Some(needed) => length.outlasts(needed),
+                None => !group.needs_more(steps, length),
+            }),
             _ if !self.setup.has_had_turn() => Ok(false),
             Role::Calm
                 if has_ordered_once && length.since_start < SCHEDULE_TIME.min(self.patience) =>
@@ -361,9 +369,7 @@ impl<'a> Trial<'a> {
     /// Whether no check has been waiting for the bot for some time.
     fn is_settled(&mut self) -> bool {
         let began = now();
-        if began < self.next_judgment
-            || self.job.role == Role::Fault && self.job.group.first_control.get().is_none()
-        {
+        if began < self.next_judgment || self.job.awaits_first_control() {
             return false;
         }
         let is_pending = self.outcomes().contains(&Outcome::Pending);
@@ -536,7 +542,6 @@ impl<'a> Trial<'a> {
             abandoned: self.steps.abandoned,
             warnings: self.warnings,
             is_repeatable: is_repeatable.unwrap_or(false),
-            real_time: self.created.elapsed(),
             folder: self.folder,
         })
     }
