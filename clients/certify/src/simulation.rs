@@ -57,6 +57,8 @@ pub(crate) struct Simulation {
     clock_reads_max: u64,
     /// The clock has followed real time, so the run cannot be repeated exactly.
     pub(crate) has_followed_real_time: bool,
+    /// The number of the bot's timers that have expired.
+    pub(crate) bot_wakeups: u64,
     stop: Arc<AtomicBool>,
     /// By thread of the exchange, how late its timers expire.
     delays: HashMap<i32, u64>,
@@ -90,6 +92,7 @@ impl Simulation {
             computing_max: Duration::MAX,
             clock_reads_max: START_CLOCK_READS_MAX,
             has_followed_real_time: false,
+            bot_wakeups: 0,
             stop: Arc::clone(stop),
             delays: HashMap::new(),
             work: None,
@@ -122,6 +125,7 @@ impl Simulation {
             } else if let Some(timer) = of_bot.filter(|timer| timer.deadline <= now) {
                 // One at a time, so that the bot's threads run in the same order in each run.
                 self.control.clock.expire(timer);
+                self.bot_wakeups += 1;
                 if stops == Stops::None {
                     end = now;
                 }

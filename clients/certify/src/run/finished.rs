@@ -46,6 +46,8 @@ pub(super) struct FinishedRun {
     pub(super) warnings: BTreeSet<String>,
     /// Its clock never followed real time.
     pub(super) is_repeatable: bool,
+    /// Set if the bot wakes so often that real time is quicker, where many runs share a core.
+    pub(super) frequent_wakeups: Option<String>,
     pub(super) folder: TempDir,
 }
 

@@ -68,6 +68,11 @@ fn run_simulated<'a>(
             || !run.facts.exits.is_empty()
             || plan.options.market_time == 0
         {
+            if plan.options.clock == ClockChoice::Auto
+                && let Some(cause) = run.frequent_wakeups
+            {
+                return Err(Uncontrolled(cause).into());
+            }
             return Ok(Some(FirstRun { plan, run }));
         }
         standing = Some(run);

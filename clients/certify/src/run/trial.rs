@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bot_runner::clock_control::Uncontrolled;
@@ -22,6 +22,7 @@ use super::calm_steps::CALM_STEPS;
 use super::finished::FinishedRun;
 use super::group::Length;
 use super::job::{Job, Plan, Role};
+use super::pace::Pace;
 use super::progress::RunProgress;
 use super::setup::Setup;
 use super::signals::{exit_time, has_order};
@@ -77,8 +78,9 @@ pub(super) struct Trial<'a> {
     next_judgment: Millis,
     /// Since when no check has been waiting for the bot.
     decided: Option<Millis>,
-    /// The real time of the bot's first request.
-    connected: Option<Instant>,
+    /// Set from the bot's first request on.
+    connected: Option<Pace>,
+    is_known_as_slow: bool,
     warnings: BTreeSet<String>,
 }
 
@@ -111,6 +113,7 @@ impl<'a> Trial<'a> {
             next_judgment: 0,
             decided: None,
             connected: None,
+            is_known_as_slow: false,
             warnings: BTreeSet::new(),
         };
         if let Some(script) = &options.before {
@@ -168,10 +171,15 @@ impl<'a> Trial<'a> {
         let followed = self.follow(connected);
         if self.job.role == Role::Calm {
             *self.plan.problems.lock().unwrap_or_else(PoisonError::into_inner) = self.problems();
+            if stop.load(Ordering::Acquire)
+                && let Some(file) = saved(&output, 1)
+            {
+                self.progress.notice(format!("the bot's output is in {}", file.display()));
+            }
         }
         followed.and_then(|()| self.finish()).map_err(|error| {
             let is_of_bot = !stop.load(Ordering::Acquire) && !error.is::<Uncontrolled>();
-            match (is_judged && is_of_bot).then(|| saved(&output)).flatten() {
+            match (is_judged && is_of_bot).then(|| saved(&output, 2)).flatten() {
                 Some(file) => anyhow!("{error:#}; the bot's output is in {}", file.display()),
                 None => error,
             }
@@ -193,7 +201,7 @@ impl<'a> Trial<'a> {
                 self.ensure_may_connect(has_ended)?;
             } else {
                 connected.take().into_iter().for_each(|it| it());
-                self.connected.get_or_insert_with(Instant::now);
+                self.connected.get_or_insert_with(Pace::start);
                 clock::with_simulation(Simulation::bot_has_started);
                 self.steps.advance(&mut self.setup)?;
             }
@@ -204,9 +212,22 @@ impl<'a> Trial<'a> {
             if has_ended || self.setup.observer.gap.is_some() || self.has_ended()? {
                 return Ok(());
             }
-            self.progress.set_market_time(now() - self.started);
+            self.report_progress();
             self.setup.keep_market_alive()?;
             self.let_time_pass()?;
+        }
+    }
+
+    fn report_progress(&mut self) {
+        self.progress.set_market_time(now() - self.started);
+        // The other runs share the machine, so their speed says little about the bot.
+        if self.job.role == Role::Calm
+            && !self.is_known_as_slow
+            && let Some(pace) = self.connected
+            && let Some(notice) = pace.slowness(self.setup.observer.record.len())
+        {
+            self.is_known_as_slow = true;
+            self.progress.notice(notice);
         }
     }
 
@@ -249,8 +270,8 @@ impl<'a> Trial<'a> {
                 if exit_time(record).is_some() {
                     return Ok(is_complete || self.job.role == Role::Calm);
                 }
-                let is_late = self.connected.is_some_and(|time| {
-                    time.elapsed().as_secs() >= patience_factor * options.patience
+                let is_late = self.connected.is_some_and(|pace| {
+                    pace.began.elapsed().as_secs() >= patience_factor * options.patience
                 });
                 let is_over = is_late || elapsed >= options.market_time;
                 if is_over && !has_order(record) {
@@ -261,10 +282,15 @@ impl<'a> Trial<'a> {
                     );
                     self.steps.abandoned = Some(reason);
                 } else if is_late && elapsed < options.market_time {
+                    let advice = if patience_factor == 1 {
+                        "--market generated, or more --patience,"
+                    } else {
+                        "More --patience"
+                    };
                     self.warnings.insert(format!(
                         "The search for the bot's exit was cut short after {} of the market, so no fault meets that. \
-                         More --patience gives it longer.",
-                        duration(elapsed)
+                         {advice} gives it longer.",
+ duration(elapsed)
                     ));
                 }
                 Ok(is_over)
@@ -542,6 +568,7 @@ impl<'a> Trial<'a> {
             abandoned: self.steps.abandoned,
             warnings: self.warnings,
             is_repeatable: is_repeatable.unwrap_or(false),
+            frequent_wakeups: self.connected.and_then(|pace| pace.frequent_wakeups()),
             folder: self.folder,
         })
     }
@@ -563,11 +590,11 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// Writes an output that is too long for a message to a file that stays.
-fn saved(output: &Output) -> Option<PathBuf> {
+/// Writes the output to a file that stays, unless it has fewer lines. A message shows a single line by itself.
+fn saved(output: &Output, lines_min: usize) -> Option<PathBuf> {
     let lines: Vec<String> =
         output.lines().into_iter().map(|it| one_line(&it.1, usize::MAX) + "\n").collect();
-    if lines.len() < 2 {
+    if lines.len() < lines_min {
         return None;
     }
     let file = tempfile::Builder::new().prefix("outcry-bot-").suffix(".log").tempfile().ok()?;
