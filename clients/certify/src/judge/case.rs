@@ -117,6 +117,11 @@ impl Check {
         format!("{self:?}").to_lowercase()
     }
 
+    /// Whether its failure stands, whatever the bot does later and whatever the control runs show.
+    pub(crate) fn fails_for_good(self) -> bool {
+        matches!(self, Check::Hammer | Check::Storm | Check::Rounded)
+    }
+
     /// What a bot does that passes it.
     pub(crate) const fn title(self) -> &'static str {
         match self {

@@ -48,6 +48,8 @@ pub(super) struct FinishedRun {
     pub(super) is_repeatable: bool,
     /// Set if the bot wakes so often that real time is quicker, where many runs share a core.
     pub(super) frequent_wakeups: Option<String>,
+    /// It has failed, and ended before its market did. So it cannot be compared with control runs.
+    pub(super) has_ended_early: bool,
     pub(super) folder: TempDir,
 }
 
@@ -84,6 +86,7 @@ impl FinishedRun {
         };
         let ends = self.calm_steps.iter().copied().chain([trace.end]).enumerate();
         match controls {
+            _ if self.has_ended_early => Vec::new(),
             Controls::None => Vec::new(),
             Controls::Own => vec![(0, until(trace.end))],
             Controls::Shared => {
@@ -120,6 +123,7 @@ impl FinishedRun {
             };
             self.save_for_tests(case)?;
             findings = judge(case, &scenario.all_checks());
+            findings.retain(|(check, _)| !self.has_ended_early || check.fails_for_good());
         }
         let aimed_rule = scenario.rules.first().filter(|_| !scenario.kinds.is_empty());
         let kind = aimed_rule.and_then(|it| self.requests().kind_hit_by(rule_name(it)));

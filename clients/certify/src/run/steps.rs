@@ -11,6 +11,7 @@ use crate::judge::transcript::Transcript;
 use crate::record::{Kind, Request, Response};
 use crate::scenario::{Action, Condition, Scenario, Step, WHOLE, rule_name};
 use crate::text::{Millis, duration, now};
+use crate::truth::Orders;
 
 /// The time that a bot without orders gets for its start.
 const START_TIME: Millis = 3_000;
@@ -109,6 +110,12 @@ impl<'a> Steps<'a> {
         }
         (self.has_rules, self.last) = (true, now());
         self.scenario.initial_rules().try_for_each(|it| setup.add_rule(it))
+    }
+
+    /// Whether the next step has been waiting for the bot for this long.
+    pub(super) fn has_waited(&self, time: Millis) -> bool {
+        let pause = self.scenario.steps.get(self.next).map_or(0, |step| step.after.0);
+        self.trigger.as_ref().map_or(self.last, |trigger| trigger.time + pause) + time <= now()
     }
 
     /// Whether the next step must follow promptly on something that the bot does.
@@ -248,7 +255,8 @@ impl<'a> Steps<'a> {
                 entry.map(|it| Trigger::at(it.time))
             }
             Condition::Signed => {
-                let transcript = Transcript::new(record, orders);
+                let no_orders = Orders::new();
+                let transcript = Transcript::new(recent, &no_orders);
                 let call = transcript
                     .calls_since(self.last)
                     .find(|it| it.request.is_signed() && it.is_success());

@@ -81,6 +81,8 @@ pub(super) struct Trial<'a> {
     /// Set from the bot's first request on.
     connected: Option<Pace>,
     is_known_as_slow: bool,
+    next_failure_check: Millis,
+    has_ended_early: bool,
     warnings: BTreeSet<String>,
 }
 
@@ -114,6 +116,8 @@ impl<'a> Trial<'a> {
             decided: None,
             connected: None,
             is_known_as_slow: false,
+            next_failure_check: 0,
+            has_ended_early: false,
             warnings: BTreeSet::new(),
         };
         if let Some(script) = &options.before {
@@ -233,7 +237,8 @@ impl<'a> Trial<'a> {
 
     fn let_time_pass(&mut self) -> Result<()> {
         let is_fault_run = self.job.role == Role::Fault && self.steps.began.is_some();
-        let is_in_fault = is_fault_run && !self.steps.are_over();
+        let is_in_fault =
+            is_fault_run && !self.steps.are_over() && !self.steps.has_waited(self.patience);
         if !self.plan.timing.is_standing() && self.connected.is_some() && !is_in_fault {
             // A bot that still has to react needs all its turns.
             let is_reacting = is_fault_run && self.is_watched() || !self.setup.has_had_turn();
@@ -256,6 +261,10 @@ impl<'a> Trial<'a> {
         match self.plan.timing {
             Timing::Real | Timing::Simulated { .. } => self.is_complete(),
             Timing::Moving(replay) => {
+                if now() < replay.end && self.has_failed_for_good() {
+                    self.has_ended_early = true;
+                    return Ok(true);
+                }
                 // A comparison with the control runs holds only at the end, when all have met the same signals.
                 let may_end_early =
                     self.job.role == Role::Fault && self.job.scenario.controls() == Controls::None;
@@ -296,6 +305,21 @@ impl<'a> Trial<'a> {
                 Ok(is_over)
             }
         }
+    }
+
+    /// Whether the record shows a mistake that neither more time nor a control run can excuse.
+    fn has_failed_for_good(&mut self) -> bool {
+        let Some(began) = self.steps.began else { return false };
+        if self.job.role != Role::Fault
+            || now() < self.next_failure_check.max(began + self.patience)
+        {
+            return false;
+        }
+        // The intervals double, because each look reads the whole record.
+        self.next_failure_check = now() + (now() - began);
+        let mut checks = self.job.scenario.all_checks();
+        checks.retain(|check| check.fails_for_good());
+        !checks.is_empty() && self.outcomes_of(&checks).contains(&Outcome::Failed)
     }
 
     /// Takes the market steps that follow those of the scenario. Returns true if the run can end.
@@ -503,6 +527,10 @@ impl<'a> Trial<'a> {
 
     /// What the checks say so far, with only the first control run.
     fn outcomes(&self) -> Vec<Outcome> {
+        self.outcomes_of(&self.job.scenario.all_checks())
+    }
+
+    fn outcomes_of(&self, checks: &[Check]) -> Vec<Outcome> {
         let (Setup { observer, facts, .. }, trace) = (&self.setup, &self.setup.trace());
         let first_control = self.job.group.first_control.get().and_then(Option::as_ref);
         let case = Case {
@@ -520,7 +548,7 @@ impl<'a> Trial<'a> {
             is_calm: self.job.role == Role::Calm,
             facts,
         };
-        judge(case, &self.job.scenario.all_checks()).into_iter().map(|it| it.1.outcome).collect()
+        judge(case, checks).into_iter().map(|it| it.1.outcome).collect()
     }
 
     fn finish(mut self) -> Result<FinishedRun> {
@@ -569,6 +597,7 @@ impl<'a> Trial<'a> {
             warnings: self.warnings,
             is_repeatable: is_repeatable.unwrap_or(false),
             frequent_wakeups: self.connected.and_then(|pace| pace.frequent_wakeups()),
+            has_ended_early: self.has_ended_early,
             folder: self.folder,
         })
     }
