@@ -18,6 +18,7 @@ use mirror::MirrorStatus;
 use node::seal::Sealer;
 use node::{NodeHandle, Site, StageTimes};
 use node_link::{NodeLink, now};
+use protocol::command::AccountName;
 use protocol::{ApiKey, Sequence};
 use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
@@ -319,6 +320,10 @@ impl Cluster for Member {
 struct MirrorThread(Arc<MirrorStatus>, Arc<AtomicU64>);
 
 impl MirrorControl for MirrorThread {
+    fn account(&self) -> AccountName {
+        AccountName::new(pnl::MIRROR_ACCOUNT).expect("the name fits")
+    }
+
     fn fidelity(&self) -> Vec<Fidelity> {
         self.0.fidelity()
     }

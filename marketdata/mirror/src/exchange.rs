@@ -40,6 +40,8 @@ pub(crate) struct Mirror {
     pub(crate) follows_tick: bool,
     /// The venue does not trade the symbol, so the mirror is withdrawn.
     pub(crate) is_halted: bool,
+    /// The admin API has made the symbol an ordinary one, so the engine takes no updates.
+    pub(crate) is_suspended: bool,
     pub(crate) book: SourceBook,
     /// Set while the engine computes the book, in place of `book`.
     pub(crate) points: Option<PointQueue>,
@@ -153,7 +155,8 @@ impl ExchangeState {
             Event::MirrorSet(it) => {
                 let Some(listing) = listing(it.instrument) else { return };
                 let mirror = &mut self.mirrors[listing];
-                let is_new = mirror.policy.replace(it.policy).is_none();
+                let is_new = mirror.policy.replace(it.policy).is_none() || mirror.is_suspended;
+                mirror.is_suspended = it.account == AccountId::NONE;
                 self.incomplete
                     .extend((is_new || mirror.depth != it.policy.depth).then_some(listing));
                 (mirror.account, mirror.depth) = (it.account, it.policy.depth);
@@ -241,7 +244,9 @@ impl ExchangeState {
             {
                 let Some(pending) = self.in_flight.front_mut() else { return };
                 pending.top = None;
-                self.rejected.entry(pending.listing).or_insert(it.reason.as_str());
+                if !self.mirrors[pending.listing].is_suspended {
+                    self.rejected.entry(pending.listing).or_insert(it.reason.as_str());
+                }
             }
             // A contract without a mark has not begun, so nobody has a position. An earlier leader may have paid already.
             Event::CommandRefused(it)

@@ -198,7 +198,7 @@ impl Mirrors {
         let mirror = mirrors.get_mut(update.listing).context("an update of an unknown listing")?;
         if let Some(contract) = self.exchange.contracts.get_mut(&mirror.instrument) {
             update.changes.iter().for_each(|change| contract.apply(change, update.time));
-            if is_interrupted {
+            if is_interrupted || mirror.is_suspended {
                 contract.skip_marks();
             }
         }
@@ -267,6 +267,11 @@ impl Mirrors {
             let Some(contract) = self.exchange.contracts.get_mut(&mirror.instrument) else {
                 continue;
             };
+            if mirror.is_suspended {
+                // Its marks and payments are left out, so that none is overdue when it resumes.
+                contract.pass_time(now, fallback(mirror), &mut Vec::new());
+                continue;
+            }
             if contract.has_lost_mark(now) && self.exchange.status.clock().is_none() {
                 warn!(
                     "{}: no mark price arrives, so the middle of the book is used",
@@ -418,15 +423,17 @@ impl Mirrors {
 
     /// With `is_exact`, every point of a contract is sent with its mark.
     fn send_points(&mut self, listing: usize, received: Instant, is_exact: bool) -> Result<()> {
-        let Mirror { instrument, points: Some(ref mut points), is_in_gap: false, .. } =
-            self.exchange.mirrors[listing]
+        let Mirror {
+            instrument, points: Some(ref mut points), is_in_gap: false, is_suspended, ..
+        } = self.exchange.mirrors[listing]
         else {
             return Ok(());
         };
-        if self.is_interrupted {
+        if self.is_interrupted || is_suspended {
             points.skip_to_last();
+            return Ok(());
         }
-        if self.is_interrupted || points.is_empty() {
+        if points.is_empty() {
             return Ok(());
         }
         let depth = if self.shape.depth.is_zero() { points.depth } else { self.shape.depth };
@@ -451,7 +458,7 @@ impl Mirrors {
         if self.exchange.mirrors[listing].points.is_some() {
             return self.send_points(listing, received, false);
         }
-        let is_interrupted = self.is_interrupted();
+        let is_interrupted = self.is_interrupted() || self.exchange.mirrors[listing].is_suspended;
         let logs_position = self.is_in_cluster() && self.exchange.rules >= RULES_SOURCE_POSITION;
         let mirror = &mut self.exchange.mirrors[listing];
         let Mirror { instrument, depth, ref mut book, is_in_gap, is_halted, policy, .. } = *mirror;

@@ -61,6 +61,9 @@ impl Setup {
     pub(super) fn gap(&mut self, by: i64) -> Result<Attempt> {
         const NO_STOP: &str = "no stop order protected a position of the bot";
         let Some(position) = self.position()? else { return Ok(Attempt::NotYet(NO_STOP)) };
+        if self.observer.conditional_orders.values().any(|order| order.protects(&position)) {
+            self.market.suspend_recording(&self.exchange)?;
+        }
         let from = self.market.instrument.price;
         let stops = self.observer.conditional_orders.values().filter(|it| it.protects(&position));
         let Some(stop) = stops.min_by_key(|it| it.trigger.0.abs_diff(from.0)).cloned() else {

@@ -47,6 +47,8 @@ pub(super) struct Market {
     pub(super) instrument: Instrument,
     /// In a halt the cancels would work and the new orders would not, which would empty the book.
     pub(super) is_halted: bool,
+    /// The fill policies of a recording that is suspended.
+    mirror_policy: Option<Value>,
     random: Random,
     /// Used only for the path of the price, which so depends on the seed and the time alone.
     path: Random,
@@ -71,6 +73,7 @@ impl Market {
             taker: market_account(exchange, TAKER, instruments)?,
             instrument: instruments[0].clone(),
             is_halted: false,
+            mirror_policy: None,
             random: Random::new(seed),
             path: Random::new(seed),
             offset: 0,
@@ -104,6 +107,37 @@ impl Market {
         }
         let requests = self.quote(depth, self.offset > from);
         self.socket.batch(requests).map(drop)
+    }
+
+    /// Replaces a recorded book by the maker's, at the same price, so that a step can change it.
+    pub(super) fn suspend_recording(&mut self, exchange: &Exchange) -> Result<()> {
+        if !self.instrument.is_recorded {
+            return Ok(());
+        }
+        self.instrument.price = self.instrument.current_price(exchange)?;
+        self.mirror_policy = Some(self.set_mirror(exchange, &json!({ "suspended": true }))?);
+        self.instrument.is_recorded = false;
+        self.restore_mark(exchange)?;
+        self.renew(true)
+    }
+
+    /// Brings a suspended recording back, because the bot may need its signals.
+    pub(super) fn resume_recording(&mut self, exchange: &Exchange) -> Result<()> {
+        let Some(mut policy) = self.mirror_policy.take() else { return Ok(()) };
+        exchange.admin(
+            "DELETE",
+            &format!("orders?account={MAKER}&symbol={}", self.instrument.name()),
+            &Value::Null,
+        )?;
+        self.resting = Default::default();
+        policy["suspended"] = false.into();
+        self.set_mirror(exchange, &policy)?;
+        self.instrument.is_recorded = true;
+        self.restore_mark(exchange)
+    }
+
+    fn set_mirror(&self, exchange: &Exchange, body: &Value) -> Result<Value> {
+        exchange.admin("PUT", &format!("instruments/{}/mirror", self.instrument.name()), body)
     }
 
     /// Moves the whole book by hundredths of a percent.

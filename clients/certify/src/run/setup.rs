@@ -208,11 +208,13 @@ impl Setup {
 
     /// Leaves only a share of what a market order wants in the book.
     pub(super) fn thin(&mut self, order: &Request, share: i64) -> Result<()> {
+        self.market.suspend_recording(&self.exchange)?;
         let number = |name| Quantity::parse(order.param(name)?).ok();
         let by_amount =
             number("quoteOrderQty").map(|it| self.market.instrument.worth(it.0 / SCALE));
         self.note(now(), "almost all asks are canceled".to_owned());
-        self.market.thin(number("quantity").or(by_amount).unwrap_or_default(), share)
+        self.market.thin(number("quantity").or(by_amount).unwrap_or_default(), share)?;
+        self.market.resume_recording(&self.exchange)
     }
 
     pub(super) fn set_status(&mut self, status: &str) -> Result<()> {
@@ -240,6 +242,7 @@ impl Setup {
     }
 
     pub(super) fn delist(&mut self) -> Result<()> {
+        self.market.suspend_recording(&self.exchange)?;
         let symbol = self.market.instrument.symbol.clone();
         self.note(now(), format!("{symbol} is delisted"));
         let path = format!("instruments/{}/delist", self.market.instrument.name());

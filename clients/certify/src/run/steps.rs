@@ -288,12 +288,9 @@ fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
     let by = step.by.map_or(WHOLE, |it| it.0);
     match step.action {
         None => {}
-        Some(Action::Move | Action::Thin | Action::Gap | Action::Delist)
-            if setup.market.instrument.is_recorded =>
-        {
-            return Ok(Attempt::Never(
-                "the prices and the book of a moving market cannot be changed",
-            ));
+        // A bot that needs a moving market would lose its signals if the price stood afterwards.
+        Some(Action::Move) if setup.market.instrument.is_recorded => {
+            setup.note(now(), "the price moves only with the market".to_owned());
         }
         Some(Action::Fill) => {
             // The order of a hit may be newer than what the observer has read.

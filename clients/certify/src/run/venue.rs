@@ -74,6 +74,12 @@ impl Instrument {
         self.on_step(u64::try_from(units).unwrap_or(u64::MAX).min(self.quantity_max.0))
     }
 
+    pub(super) fn current_price(&self, exchange: &Exchange) -> Result<Price> {
+        let api = if self.contract.is_some() { "/fapi/v1" } else { "/api/v3" };
+        let best = exchange.get(&format!("{api}/ticker/bookTicker?symbol={}", self.symbol))?;
+        Ok(price_of(&best["askPrice"]).filter(|price| !price.is_zero()).unwrap_or(self.price))
+    }
+
     /// Rounds down, but not to zero.
     pub(super) fn on_step(&self, units: u64) -> Quantity {
         Quantity((units / self.step.0).max(1) * self.step.0)

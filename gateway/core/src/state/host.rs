@@ -4,6 +4,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
+use protocol::command::AccountName;
 use protocol::instrument::AssetName;
 use protocol::{ApiKey, Sequence};
 use status::{ClusterState, CommandTimes, FanoutState, ItchState, Promotion, SiteRole, SiteState};
@@ -210,6 +211,9 @@ pub trait SiteControl: Send + Sync {
 
 /// The mirrors of other markets, and the clock of a recorded one.
 pub trait MirrorControl: Send + Sync {
+    /// The owner of the mirrored orders.
+    fn account(&self) -> AccountName;
+
     /// How closely each mirror follows its source.
     fn fidelity(&self) -> Vec<Fidelity>;
 

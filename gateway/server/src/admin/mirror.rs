@@ -5,6 +5,7 @@ use gateway_core::exchange_info::shape::Word;
 use gateway_core::mirror;
 use marketdata::mirror::ClockRequest;
 use protocol::Envelope;
+use protocol::command::AccountName;
 use protocol::mirror::{IMPACT_MS_MAX, MirrorPolicy, SetMirror};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -22,6 +23,7 @@ struct NewPolicy {
     crossing: Option<String>,
     depth: Option<u32>,
     withdrawn_status: Option<String>,
+    suspended: Option<bool>,
 }
 
 impl NewPolicy {
@@ -65,10 +67,39 @@ impl Admin<'_> {
     }
 
     pub(super) async fn set_mirror(&self, symbol: &str) -> AdminResult {
+        let wanted = self.read::<NewPolicy>()?;
+        if let Some(is_suspended) = wanted.suspended {
+            return self.suspend_mirror(symbol, is_suspended, wanted).await;
+        }
         let current = self.current_mirror(symbol)?;
-        let policy = self.read::<NewPolicy>()?.apply_to(current.policy)?;
+        let policy = wanted.apply_to(current.policy)?;
         if policy != current.policy {
             self.submit(SetMirror { policy, ..current }).await?;
+        }
+        Ok(object(|json| mirror::write_policy(json, &policy)))
+    }
+
+    /// While a mirror is suspended, its symbol is an ordinary one, and its recording goes on unseen.
+    async fn suspend_mirror(
+        &self,
+        name: &str,
+        is_suspended: bool,
+        wanted: NewPolicy,
+    ) -> AdminResult {
+        self.clock()?;
+        let symbol = find_instrument(&self.core()?.views, name)?.definition.symbol;
+        let mut control = self.gateway.host.mirrors.iter();
+        let control =
+            control.find(|control| control.fidelity().iter().any(|own| own.symbol == symbol));
+        let text = "the recording lacks this symbol: /feed/v1/mirror lists those that it has";
+        let owner = control.ok_or_else(|| rejection(404, text))?.account();
+        let current = self.current_mirror(name).ok().map(|set| set.policy);
+        let policy = wanted.apply_to(current.unwrap_or(MirrorPolicy::CONSERVATIVE))?;
+        let is_unchanged = if is_suspended { current.is_none() } else { current == Some(policy) };
+        if !is_unchanged {
+            let account = if is_suspended { AccountName::EMPTY } else { owner };
+            self.submit(SetMirror { envelope: Envelope::INTERNAL, symbol, account, policy })
+                .await?;
         }
         Ok(object(|json| mirror::write_policy(json, &policy)))
     }

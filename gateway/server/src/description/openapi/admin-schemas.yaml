@@ -656,6 +656,7 @@
         crossing: { enum: [shown, whole] }
         depth: { $ref: "#/components/schemas/Count" }
         withdrawnStatus: { enum: [CANCEL_ONLY, HALT, BREAK, TRADING] }
+        suspended: { type: boolean, writeOnly: true, description: Only in a recorded market. While true the symbol is an ordinary one }
     Deleveraging:
       type: object
       properties:
