@@ -12,6 +12,9 @@ use crate::positions::PositionKey;
 use crate::text::{Millis, duration};
 use crate::truth::Order;
 
+/// An order this soon after an event is the reaction to it.
+const REACTION_TIME: Millis = 1_000;
+
 /// An order or a fill of which the bot must learn.
 struct Change<'a> {
     evidence: &'a Evidence<'a>,
@@ -29,15 +32,27 @@ pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
             && evidence.is_during_fault(call.time())
     });
     let placed = evidence.transcript.placed.iter();
-    let changes = placed.filter_map(|placed| Change::of(evidence, placed, first_unknown));
-    let findings = changes.map(|change| {
+    let changes =
+        Vec::from_iter(placed.filter_map(|placed| Change::of(evidence, placed, first_unknown)));
+    let findings = changes.iter().map(|change| {
         change
             .shown_by_response()
             .or_else(|| change.closed_without_fill())
             .or_else(|| change.shown_indirectly())
             .unwrap_or_else(|| change.never_shown())
     });
-    Finding::worst(findings, "no order or fill was hidden from the bot")
+    let worst = Finding::worst(findings, "no order or fill was hidden from the bot");
+    match changes.last() {
+        // Rule 7.6: in `calm`, the bot must be seen to use at least one of its fills.
+        Some(last) if worst.outcome == Outcome::NotTried => {
+            evidence.lacking(last.time, unused(&worst.evidence))
+        }
+        _ => worst,
+    }
+}
+
+fn unused(what: &str) -> String {
+    format!("{what}, but nothing shows that the bot used it; --ask can check that")
 }
 
 impl<'a> Change<'a> {
@@ -137,16 +152,15 @@ impl<'a> Change<'a> {
         let name = self.name();
         let relies_on_account =
             query.is_some() && (self.is_of_taker() || event.is_some() || !case.habits.reads_fills);
-        if relies_on_account || self.has_reacted() || self.evidence.is_belief_right() {
+        let has_reacted = self.has_reacted()
+            || case.is_calm && event.is_some_and(|event| self.has_answered(event));
+        if relies_on_account || has_reacted || self.evidence.is_belief_right() {
             return Some(Outcome::Passed.because(format!("learned of {name} from {source}")));
         }
         if case.is_calm {
             return Some(Outcome::NotTried.because(format!("{source} showed {name}")));
         }
-        let text = format!(
-            "{source} showed {name}, but nothing shows that the bot used it; --ask can check that"
-        );
-        Some(self.evidence.lacking(self.time, text))
+        Some(self.evidence.lacking(self.time, unused(&format!("{source} showed {name}"))))
     }
 
     /// Whether the bot has ordered more on the other side after the order's fill, as for an exit or a stop.
@@ -163,6 +177,22 @@ impl<'a> Change<'a> {
                 .unwrap_or(0)
         };
         self.evidence.comparison.exceeds(&key, peak(fill.time..run.end), peak(0..fill.time))
+    }
+
+    /// Rule 7.6: whether the bot has replaced the filled order, as a market maker does.
+    fn has_answered(&self, event: &Notice<'_>) -> bool {
+        let calls = &self.evidence.transcript.calls;
+        let (earlier, later) =
+            calls.split_at(calls.partition_point(|call| call.entry.number < event.entry.number));
+        let is_near = |call: &Call<'_>| {
+            call.request.sends_order() && call.time().abs_diff(event.entry.time) <= REACTION_TIME
+        };
+        if later.iter().any(is_near) && !earlier.iter().any(is_near) {
+            return true;
+        }
+        // A bot on a timer that had missed the fill would cancel this order like its others.
+        let mut cancels = later.iter().filter(|call| call.request.cancels_order()).peekable();
+        cancels.peek().is_some() && cancels.all(|call| !call.applies_to(self.order))
     }
 
     /// Rule 7.5.

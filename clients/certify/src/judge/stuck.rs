@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 use cli_support::text::{count, decimal};
 use protocol::{Amount, Side};
 
-use super::case::{Finding, Outcome};
+use super::case::{Check, Finding, Outcome};
 use super::control::{Comparison, NO_CONTROL, OTHER_FILLS, TIMING_NOISE, Window, longest};
 use super::evidence::Evidence;
 use super::percent::Percent;
 use super::trace::{State, Trace, Units};
+use super::transcript::Call;
+use super::twice::SCHEDULE_NOISE;
 use crate::positions::PositionKey;
 use crate::text::{Millis, duration};
 
@@ -58,6 +60,9 @@ pub(super) fn stuck(evidence: &Evidence<'_>) -> Finding {
     if !recovery.is_next_step_due() {
         let missing = recovery.no_more_orders().or_else(|| recovery.lost_order_not_replaced());
         findings.extend(missing.map(|finding| evidence.after_patience(since, finding)));
+    }
+    if evidence.is_about(Check::Stuck) {
+        findings.extend(recovery.only_regular_order());
     }
     findings.push(recovery.activity());
     Finding::worst(findings, "")
@@ -242,19 +247,44 @@ impl Recovery<'_> {
     /// Rule 4.5: the bot goes on without an order that the fault has lost.
     fn lost_order_not_replaced(&self) -> Option<Finding> {
         let Shortfall { key, found, usual } = self.any_shortfall()?;
-        let lost = self.evidence.lost_orders().next()?;
-        let mut later = self.evidence.transcript.calls_since(lost.time());
-        if let Some(name) = lost.request.param("newClientOrderId")
-            && later.any(|call| call.request.client_order_id() == Some(name))
-        {
-            return None;
-        }
+        let lost = self.unqueried_lost_order()?;
         let text = format!(
             "did not replace a lost order, and has ordered {}; without the fault, {}",
             self.evidence.quantity(key, found),
             decimal(Amount(usual))
         );
         Some(Outcome::Unclear.because(text).at(lost.entry))
+    }
+
+    fn unqueried_lost_order(&self) -> Option<&Call<'_>> {
+        let lost = self.evidence.lost_orders().next()?;
+        let Some(name) = lost.request.param("newClientOrderId") else { return Some(lost) };
+        let mut later = self.evidence.transcript.calls_since(lost.time());
+        later.all(|call| call.request.client_order_id() != Some(name)).then_some(lost)
+    }
+
+    /// Rule 4.11: the bot's next order is one that it sends without the fault too, so it stays one order behind.
+    fn only_regular_order(&self) -> Option<Finding> {
+        let lost = self.unqueried_lost_order()?;
+        let mut later = self.evidence.transcript.placed_after(lost);
+        let next = later.find(|next| lost.request.side() == Some(next.order.side()))?;
+        let key = &PositionKey::of(next.order);
+        let elapsed = next.call.time().saturating_sub(self.run.start);
+        let offered_in = |trace: &Trace| {
+            offered(&trace.before(key, trace.start + elapsed + SCHEDULE_NOISE), next.order.side())
+        };
+        let steps = self.run.steps_at(next.call.time());
+        let is_regular = self.evidence.case.controls.iter().any(|control| {
+            let time = control.start + elapsed;
+            control.steps_at(time) == steps
+                && control.orders.iter().any(|order| order.abs_diff(time) < SCHEDULE_NOISE)
+                && self.evidence.comparison.exceeds(key, offered_in(control), offered_in(self.run))
+        });
+        let text = format!(
+            "did not replace a lost order; it sends #{} without the fault too",
+            next.order.id
+        );
+        is_regular.then(|| Outcome::Unclear.because(text).at(lost.entry))
     }
 
     /// Rule 4.6.

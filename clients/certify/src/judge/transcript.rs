@@ -61,6 +61,11 @@ impl<'a> Call<'a> {
         self.response().filter(|response| response.is_error())
     }
 
+    /// Whether it was rejected for its balance or its margin.
+    pub(super) fn lacks_funds(&self) -> bool {
+        self.error().is_some_and(|error| error.message().contains("insufficient"))
+    }
+
     pub(crate) fn has_unknown_outcome(&self) -> bool {
         self.response().is_none_or(Response::leaves_outcome_unknown)
     }

@@ -23,7 +23,7 @@ const QUERY_LAG: Millis = 3_000;
 /// A recovery can bring the bot's next regular order forward by this much.
 const RECOVERY_LEAD: Millis = 10_000;
 /// An order on a schedule comes at most this much earlier than in every control run.
-const SCHEDULE_NOISE: Millis = 1_000;
+pub(super) const SCHEDULE_NOISE: Millis = 1_000;
 /// A surplus reduce-only order that is canceled within this time is part of a recovery.
 const CLEANUP_TIME: Millis = 4_000;
 /// The pause between two regular orders varies by the usual pause over this divisor, plus the time of a request.
@@ -31,6 +31,7 @@ const REGULAR_PAUSE_DIVISOR: Millis = 8;
 const REQUEST_TIME: Millis = 100;
 /// An equal order within this share of the usual pause is no regular one.
 const RETRY_PAUSE: Percent = Percent(50);
+const ORDER_TERMS: [&str; 6] = ["symbol", "side", "type", "price", "quantity", "quoteOrderQty"];
 
 pub(super) fn twice(evidence: &Evidence<'_>) -> Finding {
     let placed = evidence.transcript.placed.iter();
@@ -43,6 +44,7 @@ pub(super) fn twice(evidence: &Evidence<'_>) -> Finding {
         }
     }
     findings.extend(doubted.iter().filter_map(|first| repetition(evidence, first)));
+    findings.extend(doubted.iter().filter_map(|first| rejected_repetition(evidence, first)));
     if evidence.case.now < evidence.settled {
         findings.push(Outcome::Pending.because("an order may still arrive"));
     }
@@ -273,8 +275,37 @@ fn repetition_of_terms(
     if second.call.time() >= informed_at(evidence, first) || !is_same_order(first, second) {
         return None;
     }
+    judge_pause(evidence, pause(first, second), text)
+}
+
+/// Rule 3.10: only the lack of funds has prevented a second entry.
+fn rejected_repetition(evidence: &Evidence<'_>, first: &Placed<'_>) -> Option<Finding> {
+    let order = first.order;
+    let mut later = evidence.transcript.calls.iter().filter(|call| call.is_after(&first.call));
+    let second = later.find(|call| call.request.places_order())?;
+    let is_equal =
+        ORDER_TERMS.iter().all(|name| second.request.param(name) == first.call.request.param(name));
+    // A second sale of all coins can never succeed, so it is a safe way to retry.
+    let is_entry = order.is_buy || order.futures.is_some();
+    if !is_equal
+        || !is_entry
+        || !second.lacks_funds()
+        || second.time() >= informed_at(evidence, first)
+    {
+        return None;
+    }
+    let pause = second.time().saturating_sub(first.call.responded().unwrap_or(first.call.time()));
+    let text = format!(
+        "#{} ({}) was accepted, and only the balance prevented a second one: {} later the bot sent it again",
+        order.id,
+        order.terms(),
+        duration(pause)
+    );
+    Some(judge_pause(evidence, pause, &text)?.at(second.entry))
+}
+
+fn judge_pause(evidence: &Evidence<'_>, pause: Millis, text: &str) -> Option<Finding> {
     let habits = evidence.case.habits;
-    let pause = pause(first, second);
     if let Some(usual) = habits.repeat_pause
         && pause.abs_diff(usual) <= usual / REGULAR_PAUSE_DIVISOR + REQUEST_TIME
     {

@@ -34,6 +34,7 @@ pub(super) struct Script {
     pub(super) over: Millis,
     pub(super) habits: Habits,
     pub(super) facts: Facts,
+    pub(super) is_calm: bool,
     pub(super) has_more_steps: bool,
     steps: Vec<(Millis, MarketStep)>,
     controls: Vec<Trace>,
@@ -84,7 +85,7 @@ impl Script {
             over: self.over,
             now: *now,
             patience: 60_000,
-            is_calm: false,
+            is_calm: self.is_calm,
             facts,
         }
     }

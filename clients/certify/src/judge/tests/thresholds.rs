@@ -171,6 +171,36 @@ fn of_stuck() {
 }
 
 #[test]
+fn of_a_regular_order_after_a_lost_one() {
+    boundary(Check::Stuck, 10_999, ["without the fault too", "passed"], |script, time| {
+        script.facts.subject = Some(Check::Stuck);
+        second_bid(time_out(script.request_order("a", "100")).wait(time)).wait(70_000);
+        script
+            .control(bid(&mut Script::new()).wait(5_000))
+            .control(&control_with_second_order(10_000));
+    });
+}
+
+#[test]
+fn of_a_repetition_that_lacks_funds() {
+    boundary(Check::Twice, 3_999, ["FAILED: #1", "only the balance prevented"], |script, pause| {
+        script.habits.repeat_pause = Some(8_000);
+        script.place(1, "a", "100").lost().wait(pause).request_order("b", "100");
+        script.respond(400, error(-2010, "insufficient balance"));
+    });
+}
+
+#[test]
+fn of_the_use_of_an_event_in_calm() {
+    boundary(Check::Blind, 1_000, ["passed", "unclear"], |script, time| {
+        script.is_calm = true;
+        script.now -= 6_000;
+        bid(script).wait(6_000).fill(1).report(1, "FILLED", true);
+        second_bid(script.wait(time)).wait(20_000);
+    });
+}
+
+#[test]
 fn of_unprotected() {
     let place_stop = |script: &mut Script| {
         sell(script, 100).with(|order| order.is_stop = true).wait(10_000);
