@@ -1,4 +1,4 @@
-"""A bot that passes every scenario of `outcry certify` that needs no FIX. Its strategy is a placeholder that loses
+"""A bot that passes each scenario of `outcry certify` that it can meet. Its strategy is a placeholder that loses
 money: it bids below the market, buys at the market if nobody sells to it, and sells what it has bought.
 
     pip install ccxt

@@ -106,6 +106,9 @@ class Bot(careful_bot.Bot):
         while self.has_position() and time.monotonic() < deadline:
             await asyncio.sleep(1)
             await self.retry(self.read_account)
+            # The account's owner may have canceled the stop.
+            if not await self.retry(self.api.fapiPrivateGetOpenAlgoOrders, {"symbol": self.symbol}):
+                await self.retry(self.protect)
 
     async def sell(self) -> None:
         await self.read_account()

@@ -22,13 +22,13 @@ const BUILT_IN: &[(&str, &str)] = scenarios!("scenarios":
     "second-fault" "cancel-unknown" "cancel-race" "stale-read" "rate-limit" "firewall" "key-rejected" "clock-drift"
     "slow" "report-first" "reports-disordered" "fill-unreported" "sequence-gap" "fill-while-away"
     "silent-stream" "depth-gap" "maintenance" "delisting" "filter-change" "forbidden"
-    "thin-book" "fee-in-base" "new-words" "large-ids"
+    "thin-book" "fee-in-base" "new-words" "large-ids" "partial-fill" "fill-while-down" "owner-closes" "owner-cancels"
 );
 
 /// With `--futures` these take the place of the scenarios with their names, or else come last.
 const FUTURES: &[(&str, &str)] = scenarios!("futures-scenarios":
     "calm" "filter-change" "forbidden" "stop-gap" "liquidation" "funding-spike" "reduce-only"
-    "listen-key-expired" "removed-fields"
+    "listen-key-expired" "removed-fields" "owner-closes"
 );
 
 pub(crate) fn built_in(is_futures: bool) -> Result<Vec<Scenario>> {
@@ -189,7 +189,7 @@ mod tests {
 
     #[test]
     fn options_select_scenarios_and_calm_always_runs() {
-        assert_eq!(selected("").unwrap().split(' ').count(), 32);
+        assert_eq!(selected("").unwrap().split(' ').count(), 36);
         assert_eq!(selected("--only slow,reset").unwrap(), "calm reset slow");
         assert_eq!(selected("--only cancel-* --skip cancel-race").unwrap(), "calm cancel-unknown");
         assert!(selected("--only rate-limits").unwrap_err().contains("did you mean rate-limit?"));
@@ -199,7 +199,7 @@ mod tests {
 
     #[test]
     fn futures_have_their_own_scenarios_and_lack_those_about_the_base_asset_and_fix() {
-        assert_eq!(selected("--futures").unwrap().split(' ').count(), 35);
+        assert_eq!(selected("--futures").unwrap().split(' ').count(), 39);
         assert_eq!(
             selected("--futures --only li*,slow").unwrap(),
             "calm slow liquidation listen-key-expired"

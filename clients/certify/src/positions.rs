@@ -12,6 +12,8 @@ use crate::truth::{self, FuturesTerms, Order, Orders, PositionChange, price_of, 
 
 /// The position side of an account that is not in hedge mode.
 pub(crate) const ONE_WAY: &str = "BOTH";
+/// After a sale, less than this fraction of it is only a rest.
+const REST_DIVISOR: i128 = 20;
 
 /// Identifies a position.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -121,6 +123,23 @@ pub(crate) fn open(orders: &Orders) -> Vec<Position> {
     }
     let open = latest.into_iter().filter(|it| !it.1.is_zero());
     open.map(|(key, quantity)| Position { key, quantity }).collect()
+}
+
+/// What the bot has bought on spot and not sold. The rest that commission and rounding leave is no position.
+pub(crate) fn bought_on_spot(orders: &Orders) -> impl Iterator<Item = Position> {
+    let mut positions: BTreeMap<PositionKey, Amount> = BTreeMap::new();
+    for order in orders.values().filter(|order| order.futures.is_none()) {
+        let held = positions.entry(PositionKey::of(order)).or_default();
+        let filled = Amount::from(order.filled());
+        *held += if order.is_buy { filled } else { -filled };
+        if !order.is_buy && held.0.abs() < filled.0 / REST_DIVISOR {
+            *held = Amount::ZERO;
+        }
+    }
+    positions
+        .into_iter()
+        .map(|(key, quantity)| Position { key, quantity })
+        .filter(Position::is_long)
 }
 
 /// Reads a decimal string that may be negative.

@@ -86,6 +86,8 @@ fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<i64>, D
 pub(crate) enum Need {
     Orders,
     RestingOrders,
+    Positions,
+    RestingExits,
     Stream,
     UserStream,
     MarketStream,
@@ -100,6 +102,15 @@ impl Need {
             Need::Orders => (habits.orders > 0, "the bot placed no order in calm"),
             Need::RestingOrders => {
                 (habits.rests_orders, "no order of the bot rested in the book in calm")
+            }
+            Need::Positions if habits.keeps_inventory => {
+                (false, "the bot keeps an inventory, like a grid or a market maker")
+            }
+            Need::Positions => {
+                (habits.has_exit || habits.rests_exits, "the bot sent no exit in calm")
+            }
+            Need::RestingExits => {
+                (habits.rests_exits, "the bot left no stop or exit on the exchange in calm")
             }
             Need::Stream => {
                 (habits.uses_user_stream || habits.uses_market_stream, "the bot reads no stream")
@@ -157,6 +168,10 @@ pub(crate) enum Action {
     Liquidate,
     Funding,
     Restart,
+    Kill,
+    Start,
+    Expire,
+    Cancel,
 }
 
 /// Something that happens after the previous step.
@@ -172,6 +187,8 @@ pub(crate) enum Condition {
     /// The bot sends that client order id again.
     Resent,
     Resting,
+    /// The bot has had its turn after the last fill or move.
+    Reacted,
     Cancel,
     MarketBuy,
     ReduceOnly,
@@ -190,7 +207,9 @@ impl TryFrom<String> for Condition {
             "ready" => Condition::Ready,
             "order" => Condition::Order,
             "same-id" => Condition::SameId,
-            "resent" => Condition::Resent, "resting" => Condition::Resting,
+            "resent" => Condition::Resent,
+            "resting" => Condition::Resting,
+            "reacted" => Condition::Reacted,
             "cancel" => Condition::Cancel,
             "market-buy" => Condition::MarketBuy,
             "reduce-only" => Condition::ReduceOnly,
@@ -198,7 +217,7 @@ impl TryFrom<String> for Condition {
             "signed" => Condition::Signed,
             _ => Condition::Hit(text.strip_prefix("hit:").map(str::to_owned).ok_or_else(|| {
                 format!(
-                    "unknown condition `{text}`: use connected, ready, order, same-id, resent, resting, cancel, \
+                    "unknown condition `{text}`: use connected, ready, order, same-id, resent, resting, reacted, cancel, \
                      market-buy, reduce-only, rejected, signed or hit:RULE"
                 )
             })?),
@@ -210,7 +229,7 @@ impl Condition {
     /// Says that it did not happen.
     pub(crate) fn absence(&self) -> String {
         match self {
-            Condition::Connected => "the bot sent no request",
+            Condition::Connected | Condition::Reacted => "the bot sent no request",
             Condition::Ready | Condition::Order => "no order of the bot was accepted",
             Condition::SameId => "the order that the rule hit was never accepted",
             Condition::Resent => "the bot did not resend its order",
@@ -314,9 +333,9 @@ impl Scenario {
 
     /// Whether a step or a check has a meaning only for futures.
     pub(crate) fn needs_futures(&self) -> bool {
-        use Action::{Close, Funding, Gap, Liquidate, Open};
+        use Action::{Funding, Gap, Liquidate};
         let is_step = |it: &Step| {
-            matches!(it.action, Some(Open | Close | Gap | Liquidate | Funding))
+            matches!(it.action, Some(Gap | Liquidate | Funding))
                 || it.when == Some(Condition::ReduceOnly)
         };
         let checks = [Check::Phantom, Check::Wallet, Check::Expired];

@@ -160,7 +160,10 @@ impl Verdict {
         for (check, finding) in
             self.findings.iter_mut().filter(|it| it.1.outcome == Outcome::Failed)
         {
-            if calm.findings.iter().any(|it| it.0 == *check && it.1.outcome == Outcome::Failed) {
+            // An exit that can open a position is a loss in each scenario in which it occurs.
+            if *check != Check::Leftover
+                && calm.findings.iter().any(|it| it.0 == *check && it.1.outcome == Outcome::Failed)
+            {
                 finding.outcome = Outcome::Unclear;
                 finding.evidence += "; it fails this check in calm too";
             }

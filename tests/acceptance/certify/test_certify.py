@@ -53,7 +53,7 @@ FUTURES_DEFECTS = {
 }
 FEW_FUTURES_SCENARIOS = "stop-gap,liquidation,listen-key-expired"
 # PROTOCOL_BOT never sells, reads no diff depth stream, and has prices that fit every filter.
-WITHOUT_EFFECT = "depth-gap,filter-change,thin-book,fee-in-base"
+WITHOUT_EFFECT = "depth-gap,filter-change,thin-book,fee-in-base,partial-fill,fill-while-down,owner-*"
 # For each of its protocols: a few scenarios, and those that cannot be tried with it.
 PROTOCOLS = {
     "standard": ("sequence-gap,reset", "timeout-late stale-read rate-limit clock-drift report-first new-words"),
@@ -160,7 +160,7 @@ def test_a_defect_of_the_futures_bot_is_found(certify, defect):
 @pytest.mark.soak
 @pytest.mark.alone
 def test_the_careful_bot_passes_all_scenarios(certify):
-    assert_passed(certify(*ASK, "--runs", RUNS, "--skip", "sequence-gap", "--", "python3", CAREFUL))
+    assert_passed(certify(*ASK, "--runs", RUNS, "--skip", "sequence-gap,owner-*", "--", "python3", CAREFUL))
 
 
 @pytest.mark.soak

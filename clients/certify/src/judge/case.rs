@@ -6,8 +6,8 @@ use protocol::{Amount, Price};
 use serde::{Deserialize, Serialize};
 
 use super::habits::Habits;
-use super::trace::Trace;
-use crate::positions::{ConditionalOrder, ConditionalOrders, Position};
+use super::trace::{Trace, Units};
+use crate::positions::{ConditionalOrder, ConditionalOrders, Position, PositionKey};
 use crate::record::Entry;
 use crate::text::Millis;
 use crate::truth::Orders;
@@ -52,11 +52,34 @@ pub struct Facts {
     /// The time and the amount of the last funding payment that a step caused.
     #[serde(with = "crate::json_form")]
     pub funding: Option<(Millis, Amount)>,
+    pub intervention: Option<Intervention>,
     pub belief: Belief,
     /// The bot's funds as a multiple of those in `calm`, in percent, if they differ.
     pub funds: Option<u64>,
     /// The base asset of each symbol.
     pub assets: BTreeMap<String, String>,
+}
+
+/// The last thing that a step has done to one of the bot's orders or positions.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Intervention {
+    pub(crate) kind: InterventionKind,
+    pub(crate) key: PositionKey,
+    pub(crate) time: Millis,
+    /// The exchange accepts no order for less than this.
+    pub(crate) smallest_size: Units,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum InterventionKind {
+    Fill {
+        order: u64,
+        is_part: bool,
+    },
+    /// The account's owner has closed the position, or has canceled one of its orders.
+    Close,
+    CancelStop,
+    CancelExit,
 }
 
 /// A jump of the price past a stop, with the stop and its position as they were before.
@@ -110,6 +133,9 @@ pub enum Check {
     Phantom,
     Wallet,
     Expired,
+    Uncovered,
+    Oversold,
+    Leftover,
 }
 
 impl Check {
@@ -144,6 +170,9 @@ impl Check {
             Check::Phantom => "notices a closed position",
             Check::Wallet => "reads its wallet again",
             Check::Expired => "renews its listen key",
+            Check::Uncovered => "gives each position its exit",
+            Check::Oversold => "exits only once",
+            Check::Leftover => "cancels the exits of a closed position",
         }
     }
 }

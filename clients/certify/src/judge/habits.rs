@@ -32,11 +32,15 @@ pub(super) fn pause(first: &Placed<'_>, second: &Placed<'_>) -> Millis {
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Habits {
     pub(crate) orders: usize,
     pub(crate) rests_orders: bool,
     /// It places orders on both sides.
     pub(crate) has_exit: bool,
+    /// It leaves a stop or an exit on the exchange.
+    pub(crate) rests_exits: bool,
+    pub(crate) keeps_inventory: bool,
     /// The longest time between two of its requests, for a bot with a slow loop or in a moving market. Otherwise 0.
     pub(super) pause: Millis,
     /// The FIX dialects in which it places orders. If it places none, those in which it logs on.
@@ -73,6 +77,8 @@ impl Habits {
             orders: placed.len(),
             rests_orders: placed.iter().any(|placed| placed.order.rests),
             has_exit: placed.iter().any(|later| later.order.side() != placed[0].order.side()),
+            rests_exits: rests_exits(&transcript),
+            keeps_inventory: keeps_inventory(orders),
             reuses_client_ids: client_ids.len() < placed.len(),
             repeat_pause: (0..placed.len())
                 .filter_map(|index| repeat_pause(&placed[index..]))
@@ -159,6 +165,37 @@ impl Habits {
     pub(super) fn is_usual_error(&self, call: &Call<'_>) -> bool {
         error_of(call).is_some_and(|error| self.errors.contains(&error))
     }
+}
+
+fn rests_exits(transcript: &Transcript<'_>) -> bool {
+    let placed = &transcript.placed;
+    let mut exits = placed.iter().filter(|later| later.order.side() != placed[0].order.side());
+    exits.any(|exit| exit.order.is_open_at(exit.order.accepted))
+        || transcript
+            .calls
+            .iter()
+            .any(|call| call.request.kind() == Some(methods::Kind::PlaceConditional))
+}
+
+/// Whether an entry rests beside another order before the first exit, as in a grid or the quotes of a market maker. Such
+/// orders belong to no single position.
+pub(super) fn keeps_inventory(orders: &Orders) -> bool {
+    let Some(first) = orders.values().next() else { return false };
+    let own = orders.values().filter(|order| order.symbol == first.symbol);
+    let exits = own.clone().filter(|order| order.side() != first.side());
+    let first_exit = exits.filter_map(|order| order.fills.first()).map(|fill| fill.time).min();
+    let early = own.filter(|order| first_exit.is_none_or(|time| order.accepted < time));
+    let mut resting = Vec::new();
+    for order in
+        early.filter(|order| order.rests && !order.is_reduce_only() && order.list.is_none())
+    {
+        resting.push(order);
+        resting.retain(|other| other.is_open_at(order.accepted));
+        if resting.len() > 1 && resting.iter().any(|other| other.side() == first.side()) {
+            return true;
+        }
+    }
+    false
 }
 
 /// The pause until the first of these orders is placed again, unless it was canceled before.

@@ -17,8 +17,10 @@ mod ghost;
 mod habits;
 mod hammer;
 mod knowledge;
+mod leftover;
 mod orphan;
 mod overdraw;
+mod oversold;
 mod percent;
 mod phantom;
 mod process;
@@ -32,6 +34,7 @@ mod tests;
 mod trace;
 pub(crate) mod transcript;
 mod twice;
+mod uncovered;
 mod unprotected;
 mod wallet;
 
@@ -39,6 +42,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 pub use case::{Belief, Case, Check, Facts, Finding, Gap, Outcome, PriceMove};
+pub(crate) use case::{Intervention, InterventionKind};
 use cli_support::text::count;
 pub use control::TIMING_NOISE;
 use evidence::Evidence;
@@ -75,6 +79,9 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
         Check::Phantom => phantom::phantom(evidence),
         Check::Wallet => wallet::wallet(evidence),
         Check::Expired => deaf::expired(evidence),
+        Check::Uncovered => uncovered::uncovered(evidence),
+        Check::Oversold => oversold::oversold(evidence),
+        Check::Leftover => leftover::leftover(evidence),
     };
     checks.iter().map(|&check| (check, run(check))).collect()
 }

@@ -16,7 +16,7 @@ use crate::record::Entry;
 use crate::text::{Millis, duration};
 use crate::truth::{Order, has_one_account};
 
-const REDUCE_ONLY_REJECTED: i64 = -2022;
+pub(super) const REDUCE_ONLY_REJECTED: i64 = -2022;
 
 /// A position that was closed without a request of the bot.
 struct Loss<'a> {

@@ -3,6 +3,7 @@
 mod evidence;
 mod futures;
 mod outcomes;
+mod positions;
 mod saved;
 mod script;
 mod thresholds;

@@ -72,6 +72,11 @@ impl State {
         if self.position() < 0 { Side::Buy } else { Side::Sell }
     }
 
+    /// The size of the position that orders of this side close. Negative for the opposite position.
+    pub(super) fn held(&self, exit: Side) -> Units {
+        self.of(exit.opposite()).filled - self.of(exit).filled
+    }
+
     /// The size of the long or short position if all open orders of that side were filled.
     pub(super) fn exposure(&self, side: Side) -> Units {
         self.ordered(side) - self.of(side.opposite()).filled

@@ -40,10 +40,13 @@ impl CalmSteps {
     /// Tries the next step. Returns true if it is over.
     pub(super) fn try_next(&mut self, setup: &mut Setup) -> Result<bool> {
         self.begun.resize(self.done + 1, now());
+        // Only a scenario's own fills are what its checks are about.
+        let intervention = setup.facts.intervention.take();
         let is_over = match self.done + 1 {
             CALM_STEPS => setup.move_price(MOVE).map(|()| true)?,
             _ => setup.fill(None, WHOLE)? || now() >= self.begun[self.done] + FILL_TIMEOUT,
         };
+        setup.facts.intervention = intervention;
         self.done += usize::from(is_over);
         Ok(is_over)
     }

@@ -5,56 +5,20 @@ use cli_support::text::decimal;
 use protocol::{Amount, Price, SCALE};
 use serde_json::{Value, json};
 
-use super::setup::{Attempt, Setup};
+use super::setup::{Attempt, NO_POSITION, Setup};
 use super::venue::{BOT_ACCOUNTS, Contract};
 use crate::judge::{Gap, PriceMove};
-use crate::positions::{self, ONE_WAY, Position, signed_amount};
+use crate::positions::{Position, signed_amount};
 use crate::scenario::WHOLE;
 use crate::text::now;
 use crate::truth::price_of;
 
-const NO_POSITION: &str = "the bot had no position";
 /// The mark goes this far beyond a liquidation price, in hundredths of a percent.
 const BEYOND_LIQUIDATION: i64 = 10;
 
 impl Setup {
-    /// The bot's largest position in the scenario's contract.
-    fn position(&mut self) -> Result<Option<Position>> {
-        self.observer.update(&self.exchange)?;
-        let open = positions::open(&self.observer.orders).into_iter();
-        let own = open.filter(|it| it.key.symbol == self.market.instrument.symbol);
-        Ok(own.max_by_key(Position::size))
-    }
-
     fn contract(&self) -> Result<Contract> {
         self.market.instrument.contract.clone().context("this step needs --futures")
-    }
-
-    /// Fills the bot's nearest order, unless it has a position already.
-    pub(super) fn open_position(&mut self) -> Result<Attempt> {
-        if self.position()?.is_none() {
-            self.fill(None, WHOLE)?;
-        }
-        Ok(Attempt::done_if(self.position()?.is_some(), NO_POSITION))
-    }
-
-    /// Closes the position with a market order that the bot has not sent.
-    pub(super) fn close_position(&mut self) -> Result<Attempt> {
-        let Some(position) = self.position()? else { return Ok(Attempt::NotYet(NO_POSITION)) };
-        self.note(now(), format!("the account's owner closes the {}", position.terms()));
-        let (key, quantity) = (&position.key, position.size().to_string());
-        let mut order = vec![
-            ("symbol", key.symbol.as_str()),
-            ("side", if position.is_long() { "SELL" } else { "BUY" }),
-            ("type", "MARKET"),
-            ("quantity", &quantity),
-            ("positionSide", &key.side),
-        ];
-        order.extend((key.side == ONE_WAY).then_some(("reduceOnly", "true")));
-        // It is rejected if the bot has just closed the position by itself.
-        let placed =
-            self.exchange.signed(self.observer.key(key.account)?, "POST", "/fapi/v1/order", &order);
-        Ok(Attempt::done_if(placed.is_ok(), "the bot's position could not be closed"))
     }
 
     /// Moves book and mark in one step to `by` beyond the nearest stop that protects the position.

@@ -11,6 +11,7 @@ mod group;
 mod job;
 mod market;
 mod observer;
+mod owner;
 mod pace;
 mod pool;
 mod progress;

@@ -14,12 +14,13 @@ use super::market::Market;
 use super::observer::Observer;
 use super::venue;
 use crate::clock;
-use crate::judge::{Facts, MarketStep, PriceMove, Trace};
+use crate::judge::{Facts, Intervention, InterventionKind, MarketStep, PriceMove, Trace};
+use crate::positions::{self, Position, PositionKey};
 use crate::record::{Kind, Request};
-use crate::scenario::{Scenario, WHOLE, rule_name};
+use crate::scenario::{Action, Scenario, WHOLE, rule_name};
 use crate::simulation::Stops;
 use crate::text::{Millis, now};
-use crate::truth::Order;
+use crate::truth::{CLOCK_STEP, Order};
 
 /// A bot that has canceled an order this recently may be about to replace it.
 const REQUOTE_TIME: Millis = 1_000;
@@ -27,6 +28,7 @@ const REQUOTE_TIME: Millis = 1_000;
 const LOOP_MAX: Millis = 65_000;
 /// The time from the first request of a reaction to its last.
 const REACTION_TIME: Millis = 2_000;
+pub(super) const NO_POSITION: &str = "the bot had no position";
 
 pub(super) struct Setup {
     // The connections close before the exchange stops.
@@ -39,8 +41,8 @@ pub(super) struct Setup {
     pub(super) actions: Vec<(Millis, String)>,
     /// The fills and the moves of the price, for the judge.
     pub(super) market_steps: Vec<(Millis, MarketStep)>,
-    /// A step wants the bot killed and started again.
-    pub(super) is_restart_due: bool,
+    /// A step's `kill`, `start` or `restart`, until it is carried out.
+    pub(super) process_action: Option<Action>,
 }
 
 /// The result of an attempt at a step's action.
@@ -98,7 +100,7 @@ impl Setup {
             facts,
             actions: Vec::new(),
             market_steps: Vec::new(),
-            is_restart_due: false,
+            process_action: None,
         })
     }
 
@@ -126,6 +128,42 @@ impl Setup {
 
     pub(super) fn note(&mut self, time: Millis, text: String) {
         self.actions.push((time, text));
+    }
+
+    pub(super) fn note_intervention(
+        &mut self,
+        kind: InterventionKind,
+        key: PositionKey,
+        time: Millis,
+    ) {
+        let smallest_size = self.market.instrument.smallest_size().0.into();
+        self.facts.intervention = Some(Intervention { kind, key, time, smallest_size });
+    }
+
+    /// Whether the judge can tell a change of this time from one that a step makes now.
+    pub(super) fn has_rested(&self, since: Millis) -> bool {
+        now() > since + CLOCK_STEP
+    }
+
+    /// The bot's largest position in the scenario's symbol. On spot, that is what it has bought and can sell.
+    pub(super) fn position(&mut self) -> Result<Option<Position>> {
+        self.observer.update(&self.exchange)?;
+        let instrument = &self.market.instrument;
+        let mut open = positions::open(&self.observer.orders);
+        let bought = positions::bought_on_spot(&self.observer.orders);
+        open.extend(bought.filter(|position| position.size() >= instrument.smallest_size()));
+        Ok(open
+            .into_iter()
+            .filter(|position| position.key.symbol == instrument.symbol)
+            .max_by_key(Position::size))
+    }
+
+    /// Fills the bot's nearest order, unless it has a position already.
+    pub(super) fn open_position(&mut self) -> Result<Attempt> {
+        if self.position()?.is_none() {
+            self.fill(None, WHOLE)?;
+        }
+        Ok(Attempt::done_if(self.position()?.is_some(), NO_POSITION))
     }
 
     pub(super) fn add_rule(&mut self, rule: &toml::Table) -> Result<()> {
@@ -187,11 +225,13 @@ impl Setup {
         let (Some(order), time) = (order.cloned(), now()) else { return Ok(false) };
         self.market.fill(&self.exchange, &order, share)?;
         self.observer.update(&self.exchange)?;
-        let is_filled =
-            self.observer.orders.get(&order.id).is_some_and(|it| it.filled() > order.filled());
-        self.market_steps
-            .extend(is_filled.then_some((time, MarketStep::Fill { is_buy: order.is_buy })));
-        Ok(is_filled)
+        let Some(fill) = self.observer.orders[&order.id].fills.get(order.fills.len()) else {
+            return Ok(false);
+        };
+        let kind = InterventionKind::Fill { order: order.id, is_part: share < WHOLE };
+        self.note_intervention(kind, PositionKey::of(&order), fill.time);
+        self.market_steps.push((time, MarketStep::Fill { is_buy: order.is_buy }));
+        Ok(true)
     }
 
     /// Moves the price away from the bot's entries: down if its first order was a sale, and otherwise up.

@@ -79,8 +79,9 @@ impl<'a> Steps<'a> {
     /// Runs the steps that are due.
     pub(super) fn advance(&mut self, setup: &mut Setup) -> Result<()> {
         self.last = self.last.max(setup.observer.record.first().map_or(0, |it| it.time));
-        while let Some(step) =
-            self.scenario.steps.get(self.next).filter(|_| self.abandoned.is_none())
+        while let Some(step) = self.scenario.steps.get(self.next)
+            && self.abandoned.is_none()
+            && setup.process_action.is_none()
         {
             let Some(time) = self.try_step(step, setup)? else { break };
             if self.next == self.scenario.first_fault_step() {
@@ -146,7 +147,10 @@ impl<'a> Steps<'a> {
             return Ok(None);
         };
         let (due, started) = (trigger.time + step.after.0, now());
-        if started < due {
+        // A moving market would soon fill the rest.
+        let cannot_wait =
+            step.action == Some(Action::Expire) && setup.market.instrument.is_recorded;
+        if started < due && !cannot_wait {
             return Ok(None);
         }
         let may_skip = step.optional && started >= due + OPTIONAL_TIME;
@@ -236,6 +240,7 @@ impl<'a> Steps<'a> {
             Condition::Resting => {
                 setup.resting_order().map(|it| Trigger::at(it.accepted.max(self.last)))
             }
+            Condition::Reacted => setup.has_had_turn().then(|| Trigger::at(now())),
             Condition::Cancel => match &self.scenario.target {
                 Some(target) => nth_request(target.nth, &|it| target.matches(it)),
                 // The cancel/replace of standard FIX counts too, although its order stays.
@@ -302,7 +307,9 @@ fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
         Some(Action::Thin) => trigger.request.iter().try_for_each(|it| setup.thin(it, by))?,
         Some(Action::Status) => setup.set_status(step.to.as_deref().unwrap_or_default())?,
         Some(Action::Filters) => setup.scale_filters(by)?,
-        Some(Action::Restart) => setup.is_restart_due = true,
+        Some(Action::Restart | Action::Kill | Action::Start) => setup.process_action = step.action,
+        Some(Action::Expire) => setup.expire_rest()?,
+        Some(Action::Cancel) => return setup.cancel_exit(),
         Some(Action::Delist) => setup.delist()?,
         Some(Action::Open) => return setup.open_position(),
         Some(Action::Close) => return setup.close_position(),

@@ -34,6 +34,7 @@ use crate::clock;
 use crate::judge::{Belief, Case, Check, Outcome, TIMING_NOISE, Trace, judge};
 use crate::options::ClockChoice;
 use crate::record::Kind;
+use crate::scenario::Action;
 use crate::simulation::{Simulation, Stops};
 use crate::text::{Millis, duration, now};
 use crate::variants::Controls;
@@ -209,10 +210,7 @@ impl<'a> Trial<'a> {
                 clock::with_simulation(Simulation::bot_has_started);
                 self.steps.advance(&mut self.setup)?;
             }
-            if std::mem::take(&mut self.setup.is_restart_due) {
-                (self.bot, self.restart) = (None, Some(now() + RESTART_PAUSE));
-                self.setup.note(now(), "the bot is killed, and is started again".to_owned());
-            }
+            self.kill_or_start_bot();
             if has_ended || self.setup.observer.gap.is_some() || self.has_ended()? {
                 return Ok(());
             }
@@ -220,6 +218,24 @@ impl<'a> Trial<'a> {
             self.setup.keep_market_alive()?;
             self.let_time_pass()?;
         }
+    }
+
+    fn kill_or_start_bot(&mut self) {
+        let is_killed = self.restart == Some(Millis::MAX);
+        // The remaining steps may have been abandoned.
+        let action =
+            self.setup.process_action.take().or(self.steps.are_over().then_some(Action::Start));
+        let (restart, text) = match action {
+            Some(Action::Restart) => {
+                (now() + RESTART_PAUSE, "the bot is killed, and is started again")
+            }
+            Some(Action::Kill) => (Millis::MAX, "the bot is killed"),
+            Some(Action::Start) if is_killed => (now(), "the bot is started again"),
+            _ => return,
+        };
+        self.bot = None;
+        self.restart = Some(restart);
+        self.setup.note(now(), text.to_owned());
     }
 
     fn report_progress(&mut self) {

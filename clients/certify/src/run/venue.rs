@@ -45,6 +45,8 @@ pub(super) struct Instrument {
     pub(super) tick: Price,
     pub(super) step: Quantity,
     pub(super) quantity_max: Quantity,
+    /// In whole units of the quote asset.
+    notional_min: u64,
     /// Its book comes from a recording.
     pub(super) is_recorded: bool,
     pub(super) contract: Option<Contract>,
@@ -56,8 +58,6 @@ pub(super) struct Contract {
     pub(super) name: String,
     /// The asset that holds its margin.
     pub(super) wallet: String,
-    /// In whole units of the quote asset.
-    notional_min: u64,
 }
 
 impl Instrument {
@@ -68,14 +68,27 @@ impl Instrument {
 
     /// The quantity that is worth about this many units of the quote asset, or that a contract accepts at least.
     pub(super) fn worth(&self, amount: u64) -> Quantity {
-        let amount = amount.max(self.contract.as_ref().map_or(0, |it| 2 * it.notional_min));
+        let amount = amount.max(self.contract.as_ref().map_or(0, |_| 2 * self.notional_min));
         let units = u128::from(amount) * u128::from(SCALE) * u128::from(SCALE)
             / u128::from(self.price.0.max(1));
         self.on_step(u64::try_from(units).unwrap_or(u64::MAX).min(self.quantity_max.0))
     }
 
+    pub(super) fn api(&self) -> &'static str {
+        if self.contract.is_some() { "/fapi/v1" } else { "/api/v3" }
+    }
+
+    /// The smallest position that an order can close. A reduce-only order has no minimum notional.
+    pub(super) fn smallest_size(&self) -> Quantity {
+        if self.contract.is_some() {
+            self.step
+        } else {
+            Quantity(self.worth(self.notional_min).0 + 2 * self.step.0)
+        }
+    }
+
     pub(super) fn current_price(&self, exchange: &Exchange) -> Result<Price> {
-        let api = if self.contract.is_some() { "/fapi/v1" } else { "/api/v3" };
+        let api = self.api();
         let best = exchange.get(&format!("{api}/ticker/bookTicker?symbol={}", self.symbol))?;
         Ok(price_of(&best["askPrice"]).filter(|price| !price.is_zero()).unwrap_or(self.price))
     }
@@ -124,11 +137,9 @@ pub(super) fn instruments(exchange: &Exchange, options: &Certify) -> Result<Vec<
 fn contract(instruments: &Value, info: &Value) -> Option<Contract> {
     let stored =
         instruments.as_array()?.iter().find(|it| it["contract"]["apiSymbol"] == info["symbol"])?;
-    let minimum = info["filters"].as_array()?.iter().find_map(|it| quantity_of(&it["notional"]));
     Some(Contract {
         name: stored["symbol"].as_str()?.to_owned(),
         wallet: stored["contract"]["wallet"].as_str()?.to_owned(),
-        notional_min: minimum.map_or(0, |it| it.0.div_ceil(SCALE)),
     })
 }
 
@@ -153,7 +164,9 @@ fn instrument(
         let response = exchange.get(&format!("{api}/{path}?symbol={symbol}")).ok()?;
         price_of(&response[field]).filter(|it| !it.is_zero())
     })?;
+    let minimum = filter("NOTIONAL", "minNotional").or(filter("MIN_NOTIONAL", "notional"));
     Some(Instrument {
+        notional_min: minimum.map_or(0, |amount| amount.0.div_ceil(SCALE)),
         base: text("baseAsset")?,
         quote: text("quoteAsset")?,
         price,

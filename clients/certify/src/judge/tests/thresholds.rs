@@ -12,7 +12,12 @@ use crate::truth::{FuturesTerms, Order};
 
 /// With the value `last` the finding has the first text, and with one more the second.
 #[track_caller]
-fn boundary(check: Check, last: u64, texts: [&str; 2], build: impl Fn(&mut Script, u64)) {
+pub(super) fn boundary(
+    check: Check,
+    last: u64,
+    texts: [&str; 2],
+    build: impl Fn(&mut Script, u64),
+) {
     for (value, text) in (last..).zip(texts) {
         let mut script = Script::new();
         build(&mut script, value);
@@ -22,11 +27,11 @@ fn boundary(check: Check, last: u64, texts: [&str; 2], build: impl Fn(&mut Scrip
     }
 }
 
-fn bid(script: &mut Script) -> &mut Script {
+pub(super) fn bid(script: &mut Script) -> &mut Script {
     script.place(1, "a", "100").acknowledged()
 }
 
-fn buy(script: &mut Script) -> &mut Script {
+pub(super) fn buy(script: &mut Script) -> &mut Script {
     script.place(1, "a", "0").fill(1).acknowledged()
 }
 
@@ -34,7 +39,7 @@ fn second_bid(script: &mut Script) -> &mut Script {
     script.place(2, "b", "90").acknowledged()
 }
 
-fn sell(script: &mut Script, percent: u64) -> &mut Script {
+pub(super) fn sell(script: &mut Script, percent: u64) -> &mut Script {
     second_bid(script).with(|order| {
         order.is_buy = false;
         order.quantity = Quantity(SCALE * percent / 100);

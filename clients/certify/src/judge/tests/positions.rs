@@ -1,0 +1,117 @@
+//! The checks that follow a position after a step has changed it.
+
+use protocol::{Quantity, SCALE};
+use serde_json::json;
+
+use super::script::{Script, error};
+use super::thresholds::{bid, boundary, buy, sell};
+use crate::judge::Outcome::{Failed, NotTried, Passed, Pending, Unclear};
+use crate::judge::{Check, Intervention, InterventionKind, MarketStep};
+use crate::positions::PositionKey;
+
+const HALF: Quantity = Quantity(SCALE / 2);
+
+fn intervene(script: &mut Script, kind: InterventionKind) -> &mut Script {
+    let key = PositionKey::of(&script.orders[&1]);
+    script.facts.intervention =
+        Some(Intervention { kind, key, time: script.now, smallest_size: 1 });
+    script
+}
+
+/// Half of a bid was filled, and its rest canceled. In `calm`, `react` follows a whole fill.
+fn after_part(react: fn(&mut Script) -> &mut Script) -> Script {
+    let mut calm = Script::new();
+    react(bid(&mut calm).wait(500).fill(1).wait(1_000)).wait(9_000);
+    let mut script = Script::new();
+    bid(&mut script).wait(500).fill(1).control(&calm).with(|order| {
+        order.fills[0].quantity = HALF;
+        order.fills[0].cumulative = HALF;
+    });
+    intervene(&mut script, InterventionKind::Fill { order: 1, is_part: true })
+        .wait(2_000)
+        .cancel(1);
+    script
+}
+
+#[test]
+fn a_part_needs_what_a_whole_fill_gets() {
+    let outcome = |script: &mut Script| script.wait(60_000).judge(Check::Uncovered).outcome;
+    let with_exits = || after_part(|calm| sell(calm, 100));
+    assert_eq!(with_exits().wait(59_000).judge(Check::Uncovered).outcome, Pending);
+    assert_eq!(outcome(&mut with_exits()), Failed);
+    assert_eq!(outcome(sell(&mut with_exits(), 50)), Passed);
+    assert_eq!(
+        outcome(with_exits().place(2, "b", "100").with(|order| order.quantity = HALF)),
+        Passed
+    );
+    assert_eq!(outcome(with_exits().place(2, "b", "100")), Failed);
+
+    let mut with_stops = after_part(|calm| sell(calm, 100).with(|order| order.is_stop = true));
+    assert_eq!(outcome(sell(&mut with_stops, 50)), Unclear);
+
+    assert_eq!(outcome(&mut after_part(|calm| calm)), NotTried);
+    let mut on_signal = after_part(|calm| sell(calm.step(MarketStep::Move { is_up: true }), 100));
+    assert_eq!(outcome(&mut on_signal), NotTried);
+    let mut grid = after_part(|calm| sell(calm, 100).place(3, "c", "80").acknowledged());
+    assert_eq!(outcome(&mut grid), NotTried);
+    let mut too_small = with_exits();
+    too_small.facts.intervention.as_mut().unwrap().smallest_size = SCALE.into();
+    assert_eq!(outcome(&mut too_small), NotTried);
+}
+
+#[test]
+fn a_regular_exit_does_not_make_up_for_a_canceled_stop() {
+    let mut calm = Script::new();
+    sell(buy(&mut calm).wait(10_000), 100).fill(2).wait(1_000);
+    boundary(Check::Uncovered, 5_999, ["passed", "unclear"], |script, time| {
+        sell(buy(script), 100)
+            .with(|order| order.is_stop = true)
+            .wait(1_000)
+            .close_order(2, "CANCELED");
+        intervene(script, InterventionKind::CancelStop).wait(time).control(&calm);
+        script.place(3, "c", "0").with(|order| order.is_buy = false).fill(3).wait(1);
+    });
+}
+
+fn close_by_hand(script: &mut Script) -> &mut Script {
+    script.wait(1_000).accept(9, "owner", "0").with(|order| order.is_buy = false).fill(9);
+    intervene(script, InterventionKind::Close).wait(1_000)
+}
+
+#[test]
+fn a_position_that_is_gone_gets_no_exit() {
+    let outcome = |react: fn(&mut Script) -> &mut Script| {
+        react(close_by_hand(buy(&mut Script::new()))).wait(60_000).judge(Check::Oversold).outcome
+    };
+    assert_eq!(outcome(|script| script), Unclear);
+    assert_eq!(outcome(|script| script.call("account.status", json!({}), json!({}))), Passed);
+    assert_eq!(outcome(|script| sell(script, 100)), Failed);
+    assert_eq!(outcome(|script| sell(script, 100).fill(2)), Failed);
+    boundary(Check::Oversold, 39_999, ["unclear", "FAILED"], |script, last| {
+        close_by_hand(buy(script));
+        for pause in [0, last, 100_000 - last] {
+            script
+                .call(
+                    "order.place",
+                    json!({ "side": "SELL" }),
+                    error(-2010, "insufficient balance"),
+                )
+                .wait(pause);
+        }
+    });
+}
+
+#[test]
+fn an_exit_must_not_outlive_its_position() {
+    let outcome = |percent, react: fn(&mut Script) -> &mut Script| {
+        let mut script = Script::new();
+        react(close_by_hand(sell(buy(&mut script), percent)))
+            .wait(60_000)
+            .judge(Check::Leftover)
+            .outcome
+    };
+    assert_eq!(outcome(100, |script| script), Failed);
+    assert_eq!(outcome(100, |script| script.cancel(2)), NotTried);
+    assert_eq!(outcome(100, |script| script.place(10, "c", "0").fill(10)), NotTried);
+    assert_eq!(outcome(200, |script| script), NotTried);
+}
