@@ -77,3 +77,22 @@ def test_a_scenario_starts_before_the_signal_unless_the_bot_then_acts_differentl
     result = run("sh", "-c", f"outcry certify --only timeout-filled -- {bot} 2>&1")
     assert plan in result.stdout
     assert re.search(r"^timeout-filled +FAILED", result.stdout, re.MULTILINE)
+
+
+def test_a_moving_market_rules_out_no_scenario(certify):
+    scenarios = certify("--market", "generated", "--only", "thin-book,delisting", *RARE, "clock", "60", status=1)
+    # This bot sells the size of its order, and not what was filled.
+    assert verdicts(scenarios) == {"calm": "passed", "delisting": "passed", "thin-book": "failed"}
+
+
+def test_a_stop_meets_a_gap_in_a_moving_market(certify):
+    bot = ["python3", FOLDER / "position_bot.py", "futures", "market"]
+    scenarios = certify("--futures", "--market", "generated", "--only", "stop-gap", "--", *bot)
+    assert verdicts(scenarios)["stop-gap"] == "passed"
+
+
+def test_a_verdict_does_not_wait_for_later_scenarios(run):
+    bot = f"sh -c 'echo started >> log; exec python3 {FOLDER}/bots/dca.py'"
+    lines = run("sh", "-c", f"outcry certify --jobs 1 --only reset,slow -- {bot} >> log; cat log").stdout.splitlines()
+    first_words = [line.partition(" ")[0] for line in lines]
+    assert "started" in first_words[first_words.index("reset") : first_words.index("slow")]

@@ -11,12 +11,18 @@ int main(int count, char **arguments) { for (count > 1 && timerfd_create(1, 0);;
 # It waits for an hour in a system call that the library does not replace, as Bun does.
 UNSEEN_BOT = """
 #define _GNU_SOURCE
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 int main(int count, char **arguments) {
     struct timespec hour = {3600, 0};
     long expirations;
+    int pair[2];
+    socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
+    setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &hour, sizeof hour);
+    if (count > 1 && *arguments[1] == 's') syscall(SYS_read, pair[0], &expirations, 8);
+    if (count > 1 && *arguments[1] == 'p') syscall(SYS_timer_create, 1, 0, &expirations), pause();
     if (count > 1) read(syscall(SYS_timerfd_create, 1, 0), &expirations, 8);
     for (;;) syscall(SYS_ppoll, 0, 0, &hour, 0, 0);
 }
@@ -70,6 +76,8 @@ def test_repeated_runs_have_the_fills_of_lockstep(shell, bot):
     [
         ("", "processes"),
         ("", "events"),
+        ("", "alarms"),
+        ("", "socket_timeout"),
         ("", "stream btcusdt@trade btcusdt@depth@100ms btcusdt@ticker"),
         ("--latency 300ms", "sleep"),
     ],
@@ -96,6 +104,8 @@ def test_the_clock_waits_for_the_bots_database(shell):
         ("./dynamic timerfd", "it uses timerfd"),
         ("./unseen", "`unseen` uses ppoll without the C library"),
         ("./unseen timerfd", "`unseen` uses timerfd without the C library"),
+        ("./unseen socket", "`unseen` uses read with a socket's timeout"),
+        ("./unseen posix", "`unseen` uses timer_create"),
         ("python3 dip.py polling", "it never waits"),
         ("python3 dip.py spinning", "it never waits"),
     ],

@@ -7,7 +7,9 @@ import multiprocessing
 import os
 import queue
 import select
+import signal
 import socket
+import struct
 import subprocess
 import sys
 import threading
@@ -57,6 +59,23 @@ def sleep():
     while True:
         time.sleep(60)
         trade()
+
+
+def alarms():
+    signal.signal(signal.SIGALRM, lambda *_: trade())
+    signal.setitimer(signal.ITIMER_REAL, 60, 60)
+    while True:
+        signal.pause()
+
+
+def socket_timeout():
+    silent, _other_end = socket.socketpair()
+    silent.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("ll", 60, 0))
+    while True:
+        try:
+            silent.recv(1)
+        except BlockingIOError:
+            trade()
 
 
 def threads():
