@@ -1,5 +1,7 @@
 //! One run of one scenario, from the start of its exchange to the end of its bot.
 
+mod ending;
+
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
@@ -18,26 +20,22 @@ use cli_support::text::one_line;
 use tempfile::TempDir;
 
 use super::belief;
-use super::calm_steps::CALM_STEPS;
 use super::finished::FinishedRun;
-use super::group::Length;
 use super::job::{Job, Plan, Role};
 use super::pace::Pace;
 use super::progress::RunProgress;
 use super::setup::Setup;
-use super::signals::{exit_time, has_order};
 use super::skipping::Skipping;
 use super::steps::Steps;
 use super::timing::Timing;
 use crate::bot::{self, Output};
 use crate::clock;
-use crate::judge::{Belief, Case, Check, Outcome, TIMING_NOISE, Trace, judge};
+use crate::judge::{Belief, Check};
 use crate::options::ClockChoice;
 use crate::record::Kind;
 use crate::scenario::Action;
 use crate::simulation::{Simulation, Stops};
 use crate::text::{Millis, duration, now};
-use crate::variants::Controls;
 
 /// When a simulated exchange starts: 2025-01-06 11:59:00 UTC. The bot starts 7.3 s later.
 pub(super) const SIMULATED_START: Millis = 1_736_164_740_000;
@@ -45,13 +43,6 @@ const SIMULATED_BOT_START: Millis = SIMULATED_START + 7_300;
 const POLL_INTERVAL: Millis = 100;
 /// The interval while no step has to react to the bot at once.
 const IDLE_POLL_INTERVAL: Millis = 250;
-/// The first control run goes on for this long after its last step.
-const CONTROL_TIME: Millis = 8_000;
-/// `calm` waits this long for a second order, to see a slow schedule.
-const SCHEDULE_TIME: Millis = 40_000;
-const JUDGE_INTERVAL: Millis = 1_000;
-/// The bot runs on for this long after all checks are decided, because a mistake or a crash may follow.
-const SETTLE_TIME: Millis = 4_000;
 const RESTART_PAUSE: Millis = 1_000;
 /// The time that a bot has to exit after SIGTERM.
 const END_TIMEOUT: Duration = Duration::from_secs(3);
@@ -272,186 +263,6 @@ impl<'a> Trial<'a> {
         clock::sleep(if self.steps.is_urgent() { POLL_INTERVAL } else { IDLE_POLL_INTERVAL })
     }
 
-    fn has_ended(&mut self) -> Result<bool> {
-        let elapsed = now() - self.started;
-        match self.plan.timing {
-            Timing::Real | Timing::Simulated { .. } => self.is_complete(),
-            Timing::Moving(replay) => {
-                if now() < replay.end && self.has_failed_for_good() {
-                    self.has_ended_early = true;
-                    return Ok(true);
-                }
-                // A comparison with the control runs holds only at the end, when all have met the same signals.
-                let may_end_early =
-                    self.job.role == Role::Fault && self.job.scenario.controls() == Controls::None;
-                Ok(self.is_complete()?
-                    && (now() >= replay.end
-                        || may_end_early && self.outcomes().contains(&Outcome::Failed)))
-            }
-            Timing::Search { patience_factor } => {
-                let is_complete = self.is_complete()?;
-                let options = self.plan.options;
-                let record = &self.setup.observer.record;
-                if exit_time(record).is_some() {
-                    return Ok(is_complete || self.job.role == Role::Calm);
-                }
-                let is_late = self.connected.is_some_and(|pace| {
-                    pace.began.elapsed().as_secs() >= patience_factor * options.patience
-                });
-                let is_over = is_late || elapsed >= options.market_time;
-                if is_over && !has_order(record) {
-                    let more = if is_late { "--patience" } else { "--market-time" };
-                    let time = duration(elapsed);
-                    let reason = format!(
-                        "the bot placed no order in {time} of a moving market; more {more} gives it longer"
-                    );
-                    self.steps.abandoned = Some(reason);
-                } else if is_late && elapsed < options.market_time {
-                    let advice = if patience_factor == 1 {
-                        "--market generated, or more --patience,"
-                    } else {
-                        "More --patience"
-                    };
-                    self.warnings.insert(format!(
-                        "The search for the bot's exit was cut short after {} of the market, so no fault meets that. \
-                         {advice} gives it longer.",
- duration(elapsed)
-                    ));
-                }
-                Ok(is_over)
-            }
-        }
-    }
-
-    /// Whether the record shows a mistake that neither more time nor a control run can excuse.
-    fn has_failed_for_good(&mut self) -> bool {
-        let Some(began) = self.steps.began else { return false };
-        if self.job.role != Role::Fault
-            || now() < self.next_failure_check.max(began + self.patience)
-        {
-            return false;
-        }
-        // The intervals double, because each look reads the whole record.
-        self.next_failure_check = now() + (now() - began);
-        let mut checks = self.job.scenario.all_checks();
-        checks.retain(|check| check.fails_for_good());
-        !checks.is_empty() && self.outcomes_of(&checks).contains(&Outcome::Failed)
-    }
-
-    /// Takes the market steps that follow those of the scenario. Returns true if the run can end.
-    fn is_complete(&mut self) -> Result<bool> {
-        let Job { role, group, .. } = self.job;
-        if !self.job.is_needed() {
-            return Ok(true);
-        }
-        if !self.steps.are_over() || self.steps.began.is_none() {
-            return Ok(self.steps.are_over());
-        }
-        let wanted = match role {
-            Role::Fault => return self.has_recovered(),
-            Role::Calm => CALM_STEPS,
-            Role::FirstControl => 0,
-            Role::LastControl(steps) => steps,
-        };
-        let (calm, orders) = (&mut self.steps.calm, &self.setup.observer.orders);
-        let first_order = orders.values().next().map(|it| it.accepted);
-        if calm.done < wanted && calm.are_left(&self.setup) && first_order.is_some() {
-            if calm.is_due(&self.setup) {
-                calm.try_next(&mut self.setup)?;
-            }
-            return Ok(false);
-        }
-        let last_step = self.setup.market_steps.last().map(|it| it.0);
-        let since = |time: Option<Millis>| {
-            self.setup.observer.now.saturating_sub(time.unwrap_or(self.started))
-        };
-        let length = Length {
-            since_start: since(first_order),
-            since_step: since(last_step.or(first_order)),
-        };
-        let has_ordered_once =
-            orders.values().all(|it| Some(it.accepted.saturating_sub(TIMING_NOISE)) < first_order);
-        match role {
-            Role::LastControl(steps) => Ok(match self.job.length {
-                Some(needed) => length.outlasts(needed),
-                None => !group.needs_more(steps, length),
-            }),
-            _ if !self.setup.has_had_turn() => Ok(false),
-            Role::Calm
-                if has_ordered_once && length.since_start < SCHEDULE_TIME.min(self.patience) =>
-            {
-                Ok(false)
-            }
-            Role::Calm if self.is_settled() && length.since_step >= CONTROL_TIME => {
-                self.ask().map(|()| true)
-            }
-            Role::Calm => Ok(false),
-            _ => Ok(length.since_step >= CONTROL_TIME),
-        }
-    }
-
-    /// Once the bot has settled, a market step shows whether it still reacts as in the control runs.
-    fn has_recovered(&mut self) -> Result<bool> {
-        let is_in_step = self.steps.calm.begun.len() > self.steps.calm.done;
-        if !is_in_step && !self.is_settled() {
-            return Ok(false);
-        }
-        let has_failed = !is_in_step && self.outcomes().contains(&Outcome::Failed);
-        if has_failed || !is_in_step && !self.has_more_steps(&self.setup.trace()) {
-            if !has_failed && self.may_resend() {
-                return Ok(false);
-            }
-            return self.ask().map(|()| true);
-        }
-        let market_steps = self.setup.market_steps.len();
-        self.steps.calm.try_next(&mut self.setup)?;
-        self.decided.take_if(|_| self.setup.market_steps.len() > market_steps);
-        Ok(false)
-    }
-
-    /// Whether the bot's time to react to the fault still lasts.
-    fn is_watched(&self) -> bool {
-        let Plan { timing, options, .. } = self.plan;
-        let last_order =
-            self.setup.observer.orders.values().next_back().map(|order| order.accepted);
-        now() < self.steps.last + timing.resend_time(options, last_order > Some(self.steps.last))
-    }
-
-    /// The code that has placed an order may only be pausing before it sends it again, while other code goes on.
-    fn may_resend(&self) -> bool {
-        let mut checks = self.job.scenario.checks.iter();
-        checks.any(|check| matches!(check, Check::Twice | Check::Orphan)) && self.is_watched()
-    }
-
-    /// One step follows the fault, and more while the bot places no order.
-    fn has_more_steps(&self, trace: &Trace) -> bool {
-        let (calm, over) = (&self.steps.calm, Some(&self.steps.last));
-        self.job.scenario.controls() == Controls::Shared
-            && self.plan.habits.orders > 0
-            && calm.are_left(&self.setup)
-            && (calm.begun.last() <= over || trace.orders.last() <= over)
-    }
-
-    /// Whether no check has been waiting for the bot for some time.
-    fn is_settled(&mut self) -> bool {
-        let began = now();
-        if began < self.next_judgment || self.job.awaits_first_control() {
-            return false;
-        }
-        let is_pending = self.outcomes().contains(&Outcome::Pending);
-        self.decided = (!is_pending).then(|| self.decided.unwrap_or(began));
-        // A long record must not take all the CPU time.
-        let cost = match self.plan.timing {
-            Timing::Real => 5 * now().saturating_sub(began),
-            _ => began.saturating_sub(self.steps.last) / 50,
-        };
-        self.next_judgment = now() + JUDGE_INTERVAL.max(cost);
-        let last =
-            self.steps.calm.begun.last().map_or(self.steps.last, |it| self.steps.last.max(*it));
-        self.decided.is_some_and(|it| began >= it + SETTLE_TIME)
-            || began > last + 2 * (self.patience + SETTLE_TIME)
-    }
-
     /// Notes an exit, and starts the bot again if that is wanted. Returns true if it has ended for good.
     fn watch_process(&mut self) -> Result<bool> {
         if let Some(status) = self.bot.as_mut().map(BotProcess::exit_status).transpose()?.flatten()
@@ -539,32 +350,6 @@ impl<'a> Trial<'a> {
             Some(last) if self.job.role == Role::Calm => *last,
             _ => self.steps.last,
         }
-    }
-
-    /// What the checks say so far, with only the first control run.
-    fn outcomes(&self) -> Vec<Outcome> {
-        self.outcomes_of(&self.job.scenario.all_checks())
-    }
-
-    fn outcomes_of(&self, checks: &[Check]) -> Vec<Outcome> {
-        let (Setup { observer, facts, .. }, trace) = (&self.setup, &self.setup.trace());
-        let first_control = self.job.group.first_control.get().and_then(Option::as_ref);
-        let case = Case {
-            record: &observer.record,
-            orders: &observer.orders,
-            conditional_orders: &observer.conditional_orders,
-            habits: self.plan.habits,
-            trace,
-            controls: first_control.as_slice(),
-            has_more_steps: self.has_more_steps(trace),
-            began: self.steps.began.unwrap_or(observer.now),
-            over: self.over(),
-            now: observer.now,
-            patience: self.patience,
-            is_calm: self.job.role == Role::Calm,
-            facts,
-        };
-        judge(case, checks).into_iter().map(|it| it.1.outcome).collect()
     }
 
     fn finish(mut self) -> Result<FinishedRun> {
