@@ -2,6 +2,7 @@
 //! while a node runs on the folder.
 
 mod log_end;
+mod unconfirmed;
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -20,7 +21,7 @@ use store::{
 use crate::pipeline::frames::{apply_each, each_command};
 use crate::pipeline::hashing::EventsHash;
 use crate::pipeline::skips::Skips;
-pub use log_end::{Unconfirmed, UnconfirmedPolicy};
+pub use unconfirmed::{Unconfirmed, UnconfirmedPolicy};
 
 /// A data folder, opened read-only.
 pub struct Folder {

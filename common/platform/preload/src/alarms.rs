@@ -5,7 +5,7 @@ use core::sync::atomic::Ordering::SeqCst;
 use crate::c_library::*;
 use crate::clocks::{nanoseconds, now, shared, timespec};
 use crate::shared::Timer;
-use crate::timeouts::new_timer;
+use crate::timers::new_timer;
 
 const ITIMER_REAL: i32 = 0;
 

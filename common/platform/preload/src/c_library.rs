@@ -12,6 +12,7 @@ pub(crate) const EINTR: i32 = 4;
 pub(crate) const EAGAIN: i32 = 11;
 pub(crate) const ETIMEDOUT: i32 = 110;
 pub(crate) const EINPROGRESS: i32 = 115;
+pub(crate) const SOL_SOCKET: i32 = 1;
 const RTLD_NEXT: isize = -1;
 
 unsafe extern "C" {
@@ -37,6 +38,13 @@ unsafe extern "C" {
     ) -> Pointer;
     pub(crate) fn signal(number: i32, handler: extern "C" fn(i32)) -> Pointer;
     pub(crate) fn pthread_sigmask(how: i32, set: &SignalSet, old: Pointer) -> i32;
+    pub(crate) fn getsockopt(
+        file: i32,
+        level: i32,
+        name: i32,
+        value: *mut i32,
+        length: *mut u32,
+    ) -> i32;
     pub(crate) fn fcntl(file: i32, command: i32, ...) -> i32;
     pub(crate) fn close(file: i32) -> i32;
 }

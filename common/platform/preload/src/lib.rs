@@ -16,3 +16,4 @@ mod socket_timeouts;
 mod sockets;
 mod spinning;
 mod timeouts;
+mod timers;

@@ -5,8 +5,7 @@ use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
 use crate::clocks::{nanoseconds, now, shared};
-use crate::sockets::{SOL_SOCKET, getsockopt};
-use crate::timeouts::with_timer;
+use crate::timers::with_timer;
 
 pub(crate) const SO_RCVTIMEO: i32 = 20;
 pub(crate) const SO_SNDTIMEO: i32 = 21;

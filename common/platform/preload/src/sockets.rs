@@ -19,7 +19,6 @@ static STATES: [AtomicU8; 65_536] = [const { AtomicU8::new(UNTRACKED) }; _];
 const BINANCE_PORTS: [u16; 3] = [443, 9443, 9000];
 const AF_INET: u16 = 2;
 const AF_INET6: u16 = 10;
-pub(crate) const SOL_SOCKET: i32 = 1;
 const SO_TYPE: i32 = 3;
 const SO_ERROR: i32 = 4;
 const SOCK_STREAM: i32 = 1;
@@ -77,7 +76,7 @@ unsafe extern "C" fn connect(file: i32, address: *const Address, length: u32) ->
 
 /// A program asks for the error of a socket when its connection has been made.
 #[unsafe(no_mangle)]
-pub(crate) unsafe extern "C" fn getsockopt(
+unsafe extern "C" fn getsockopt(
     file: i32,
     level: i32,
     name: i32,

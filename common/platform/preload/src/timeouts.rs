@@ -2,19 +2,15 @@
 //! interrupts the wait when its clock has reached the deadline.
 
 use core::ptr::null_mut;
-use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
-use crate::clocks::{MONOTONIC, REALTIME, SECOND, epoch, now, shared, timespec};
-use crate::shared::{FAR_FUTURE_S, Timer, WAKE_SIGNAL};
+use crate::clocks::{MONOTONIC, REALTIME, SECOND, epoch, now, timespec};
 use crate::sockets;
+use crate::timers::{NEVER, WAKE_BIT, with_timer};
 
 type Timeout<'a> = Option<&'a Timespec>;
 type Mask<'a> = Option<&'a SignalSet>;
 
-const NEVER: i64 = i64::MAX;
-const WAKE_BIT: u64 = 1 << (WAKE_SIGNAL - 1);
-const SIG_UNBLOCK: i32 = 1;
 const TIMER_ABSTIME: i32 = 1;
 const SYS_FUTEX: i64 = if cfg!(target_arch = "x86_64") { 202 } else { 98 };
 const SYS_CLOSE: i64 = if cfg!(target_arch = "x86_64") { 3 } else { 57 };
@@ -39,34 +35,7 @@ fn with_wake_signal(mask: Mask<'_>) -> Option<SignalSet> {
     Some(mask)
 }
 
-pub(crate) unsafe fn new_timer(owner: i32, deadline: i64) -> &'static Timer {
-    let mut timers = shared().timers.iter().zip(1..);
-    let free =
-        timers.find(|(timer, _)| timer.thread.compare_exchange(0, owner, SeqCst, SeqCst).is_ok());
-    let Some((timer, used)) = free else { fail(c"it has too many threads") };
-    shared().timers_used.fetch_max(used, SeqCst);
-    timer.deadline.store(deadline, SeqCst);
-    timer.real_deadline[0].store(FAR_FUTURE_S, SeqCst);
-    timer
-}
-
-/// Runs `wait` with a timeout that ends at the deadline, whether it is read as a span or as a time.
-pub(crate) unsafe fn with_timer<T>(deadline: i64, wait: impl FnOnce(*const Timespec) -> T) -> T {
-    if deadline <= now() {
-        return wait(&[0, 0]);
-    } else if deadline == NEVER {
-        return wait(&[FAR_FUTURE_S, 0]);
-    }
-    let mut wake_signal = SignalSet::default();
-    wake_signal[0] = WAKE_BIT;
-    pthread_sigmask(SIG_UNBLOCK, &wake_signal, null_mut());
-    let timer = new_timer(gettid(), deadline);
-    let result = wait(timer.real_deadline.as_ptr().cast());
-    timer.thread.store(0, SeqCst);
-    result
-}
-
-/// The same for a wait that a signal ends. If that was ours, a second call gives the result of a timeout.
+/// [`with_timer`] for a wait that a signal ends. If that was ours, a second call gives the result of a timeout.
 unsafe fn interruptible(deadline: i64, wait: impl Fn(Timeout<'_>) -> i32) -> i32 {
     match with_timer(deadline, |timeout| wait(Some(&timeout.read()))) {
         -1 if *errno() == EINTR && now() >= deadline => wait(Some(&[0, 0])),

@@ -4,57 +4,17 @@
 //! crash, the commands beyond that position are *unconfirmed*: they may have been acknowledged, or a later leader may
 //! replace them. The event log and the history database are written later too, also on a single node.
 
-use std::fmt;
-use std::path::Path;
-
 use anyhow::Result;
 use protocol::Records;
 use protocol::command::Tick;
 use store::reader::ReadFrom;
 use store::segment::LogKind;
-use store::{Durable, Frame, Lock};
+use store::{Durable, Frame};
 use tracing::warn;
 
 use super::Folder;
+use super::unconfirmed::{Unconfirmed, UnconfirmedPolicy};
 use crate::pipeline::frames::commands_in;
-
-/// What a reader does with unconfirmed commands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UnconfirmedPolicy {
-    /// A node runs on the folder or is about to, and may replace them.
-    Exclude,
-    IncludeAndWarn,
-    /// The caller reports [`Folder::unconfirmed`] itself.
-    Include,
-}
-
-impl UnconfirmedPolicy {
-    pub(super) fn of(data: &Path) -> UnconfirmedPolicy {
-        if Lock::is_held(data) {
-            UnconfirmedPolicy::Exclude
-        } else {
-            UnconfirmedPolicy::IncludeAndWarn
-        }
-    }
-}
-
-/// The unconfirmed commands at the end of a log. At least one of them is no tick.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Unconfirmed {
-    pub first: u64,
-    pub last: u64,
-}
-
-impl fmt::Display for Unconfirmed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "the commands {} to {} are included, but unconfirmed: this node stopped before it had stored whether the \
-             cluster committed them. They may have been acknowledged, or may never have been executed",
-            self.first, self.last
-        )
-    }
-}
 
 fn has_more_than_ticks(frame: &Frame<'_>) -> bool {
     !Records::new(commands_in(frame)).all(|record| record.is_ok_and(|record| record.is::<Tick>()))

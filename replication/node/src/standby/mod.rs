@@ -14,6 +14,7 @@
 //! | `reboots` | whether a reboot may have taken the end of a log |
 
 mod differences;
+mod fetch_pause;
 pub(crate) mod flags;
 pub(crate) mod folder;
 mod follower;

@@ -16,12 +16,12 @@ use store::{CacheReader, CursorKind};
 use tracing::{info, warn};
 
 use super::differences::PeerSetup;
+use super::fetch_pause::FetchPause;
 use super::flags::SiteFlags;
 use super::lag::Lag;
 use super::messages::PeerStatus;
 use super::peers::Peers;
 use super::role_file::RoleFile;
-use super::snapshot_fetch::FetchPause;
 use crate::cluster::snapshot_transfer::SnapshotSource;
 use crate::cluster::status::{ClusterStatus, lock};
 use crate::flags::Flags;

@@ -1,7 +1,6 @@
 //! On the standby: one attempt to replace its log with a snapshot of the primary.
 
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use store::segment::{LogKind, first_tail};
@@ -13,22 +12,7 @@ use crate::cluster::status::lock;
 use crate::copy::copy_commands;
 use crate::offline::Folder;
 
-const PAUSE_MIN: Duration = Duration::from_secs(2);
-const PAUSE_MAX: Duration = Duration::from_secs(60);
 const MEGABYTE: u64 = 1_000_000;
-
-/// The pause after an attempt. It doubles each time; a successful attempt ends with a restart.
-#[derive(Debug, Default)]
-pub(super) struct FetchPause {
-    length: Duration,
-    until: Option<Instant>,
-}
-
-impl FetchPause {
-    pub(super) fn is_over(&self) -> bool {
-        self.until.is_none_or(|until| Instant::now() >= until)
-    }
-}
 
 pub(super) struct SnapshotFetch<'a> {
     site: &'a Site,
@@ -110,7 +94,6 @@ impl<'a> SnapshotFetch<'a> {
 impl Drop for SnapshotFetch<'_> {
     fn drop(&mut self) {
         let pause = &mut lock(&self.site.progress).fetch_pause;
-        pause.length = (2 * pause.length).clamp(PAUSE_MIN, PAUSE_MAX);
-        pause.until = Some(Instant::now() + pause.length);
+        pause.begin();
     }
 }
