@@ -6,6 +6,8 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use cli_support::text::count;
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use tempfile::TempDir;
 
 use super::group::Length;
@@ -168,8 +170,10 @@ impl FinishedRun {
     fn save_for_tests(&self, case: Case<'_>) -> Result<()> {
         let Some(folder) = std::env::var_os(CASES_VARIABLE) else { return Ok(()) };
         let name = self.folder.path().file_name().unwrap_or_default();
-        let file = Path::new(&folder).join(name).with_added_extension("json");
-        fs::write(&file, serde_json::to_vec(&case)?)
+        let file = Path::new(&folder).join(name).with_added_extension("json.gz");
+        let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
+        serde_json::to_writer(&mut gzip, &case)?;
+        fs::write(&file, gzip.finish()?)
             .with_context(|| format!("{CASES_VARIABLE}: cannot write {}", file.display()))
     }
 

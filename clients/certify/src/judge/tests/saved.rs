@@ -1,7 +1,7 @@
 //! Runs of the bots in `tests/acceptance/certify`, with the findings that every check must give for them.
 //!
-//! To add one, run `certify` with `OUTCRY_CERTIFY_CASES=FOLDER`, compress a file of that folder into `cases` with
-//! `gzip -n`, and run `cargo xtask golden`.
+//! To add one, run `certify` with `OUTCRY_CERTIFY_CASES=FOLDER`, copy a file of that folder into `cases`,
+//! and run `cargo xtask golden`.
 
 use std::fmt::Write;
 use std::fs::{self, File};
