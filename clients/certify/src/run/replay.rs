@@ -1,7 +1,7 @@
 //! Chooses the part of a moving market that the runs play, from the times of the bot's orders in the search.
 
 use super::finished::FinishedRun;
-use super::signals::{exit_time, longest_pause, orders};
+use super::signals::{exit_time, longest_pause, orders, streamed_candle_length};
 use crate::options::Certify;
 use crate::record::{Closer, Entry, Kind};
 use crate::text::Millis;
@@ -37,7 +37,11 @@ impl Replay {
         let exit = exit_time(record);
         let last_order = exit.unwrap_or(entry);
         let pause = longest_pause(record, 0..=last_order);
-        let pause_in_position = longest_pause(record, entry..=exit.unwrap_or(Millis::MAX));
+        // A bot on a stream can be silent until its exit, and still decides after each candle.
+        let candle =
+            streamed_candle_length(record).map_or(Millis::MAX, |length| length.max(MINUTE));
+        let pause_in_position =
+            longest_pause(record, entry..=exit.unwrap_or(Millis::MAX)).min(candle);
         let whole = Replay {
             search_start: search.started,
             history: 0,

@@ -14,6 +14,37 @@ pub(super) fn longest_pause(record: &[Entry], period: RangeInclusive<Millis>) ->
     times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).max().unwrap_or(0)
 }
 
+/// The longest of the candles that the bot reads, if it gets any from a stream.
+pub(super) fn streamed_candle_length(record: &[Entry]) -> Option<Millis> {
+    let mut streamed = None;
+    let mut requested = 0;
+    for entry in record {
+        match &entry.kind {
+            Kind::Event(event) => {
+                streamed = streamed.max(
+                    event.stream.split_once("@kline_").map(|(_, interval)| length_of(interval)),
+                );
+            }
+            Kind::Request(request) => {
+                requested = requested.max(request.param("interval").map_or(0, length_of))
+            }
+            _ => {}
+        }
+    }
+    Some(streamed?.max(requested))
+}
+
+/// An interval of a day or more counts as endless.
+fn length_of(interval: &str) -> Millis {
+    let length = |(unit, millis): (char, Millis)| {
+        interval.strip_suffix(unit)?.parse::<Millis>().ok()?.checked_mul(millis)
+    };
+    [('s', 1_000), ('m', 60_000), ('h', 3_600_000)]
+        .into_iter()
+        .find_map(length)
+        .unwrap_or(Millis::MAX)
+}
+
 /// The requests that place an order, each with its time.
 pub(super) fn orders(record: &[Entry]) -> impl Iterator<Item = (Millis, &Request)> {
     record.iter().filter_map(|entry| match &entry.kind {
@@ -44,4 +75,22 @@ pub(super) fn exit_time(record: &[Entry]) -> Option<Millis> {
     let entry = orders(record).find_map(|(_, request)| request.side())?;
     let is_exit = |request: &Request| request.side() == Some(entry.opposite()) && !is_stop(request);
     orders(record).find(|(_, request)| is_exit(request)).map(|(time, _)| time)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_stream_of_candles_limits_a_pause() {
+        let record: Vec<Entry> = serde_json::from_value(json!([
+            { "number": 1, "time": 0, "kind": "event", "stream": "x@kline_5m", "delivered": true },
+            { "number": 2, "time": 0, "kind": "request", "method": "klines", "params": { "interval": "1h" } },
+        ]))
+        .unwrap();
+        let lengths = [&record[..1], &record[..], &record[1..]].map(streamed_candle_length);
+        assert_eq!(lengths, [Some(300_000), Some(3_600_000), None]);
+    }
 }
