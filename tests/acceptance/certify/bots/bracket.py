@@ -2,6 +2,7 @@
 
 from exchange_client import MISTAKE, ApiError, Client, Stored, new_name, repeat
 
+DUST = 0.001
 api, state = Client(), Stored()
 
 
@@ -19,7 +20,11 @@ def send(path, name_field, **params):
 def step():
     if name := state.get("name"):
         order = api.order(name) if state["is_placed"] else api.find(name)
-        if order and order["status"] not in ("NEW", "PARTIALLY_FILLED"):
+        if order and order["status"] == "CANCELED" and order["side"] == "SELL" and MISTAKE != "canceled-is-sold":
+            # The owner has canceled the list, and may have sold the coins.
+            held = min(state["held"] - float(order["executedQty"]), api.balance("BTC"))
+            state.save(held=held if held > DUST else 0)
+        elif order and order["status"] not in ("NEW", "PARTIALLY_FILLED"):
             state.save(held=float(order["executedQty"]) * 0.999 if order["side"] == "BUY" else 0)
         elif order or state["is_placed"]:
             return state.save(is_placed=True)
