@@ -7,6 +7,7 @@ Mistakes:
   resends-entry         repeats a purchase after a timeout, trusting the client order id to prevent a duplicate
   assumes-full-fill     books the quantity that it ordered when a market order expires partly filled
   assumes-exits-placed  keeps waiting for the fills of exits that the exchange does not find
+  ignores-the-owner     keeps offering coins that the account's owner has sold
 """
 
 import time
@@ -15,7 +16,7 @@ from functools import cache
 
 from exchange import Exchange, State, chosen_mistake, is_done, new_order
 
-MISTAKE = chosen_mistake("resends-entry", "assumes-full-fill", "assumes-exits-placed")
+MISTAKE = chosen_mistake("resends-entry", "assumes-full-fill", "assumes-exits-placed", "ignores-the-owner")
 SIZE = Decimal("0.003")
 TARGET, STOP = Decimal("1.006"), Decimal("0.985")
 REST = 4
@@ -60,6 +61,11 @@ def watch_entry(order):
         state.update(held=str(Decimal(state["held"]) + bought * share_after_fee()), entry=None)
 
 
+def free_coins():
+    balances = api.call("GET", "account")["balances"]
+    return sum(Decimal(balance["free"]) for balance in balances if balance["asset"] == "BTC")
+
+
 def watch_exits(target, stop):
     for order in (target, stop):
         if MISTAKE == "assumes-exits-placed":
@@ -82,8 +88,14 @@ def step():
     if state["entry"] or state["exits"]:
         return
     held, price = Decimal(state["held"]), api.middle()
+    # A balance can lag, so only a rejected list shows that the owner has sold the coins.
+    if state.pop("is_unprotected", False) and MISTAKE != "ignores-the-owner":
+        held = min(held, free_coins())
+        state.update(held=str(held))
     if api.is_tradable(held, price * STOP):
+        state["is_unprotected"] = True
         protect(held, price)
+        state["is_unprotected"] = False
     elif time.time() > state["rest_until"]:
         buy()
 
