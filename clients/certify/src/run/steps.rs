@@ -240,7 +240,9 @@ impl<'a> Steps<'a> {
             Condition::Resting => {
                 setup.resting_order().map(|it| Trigger::at(it.accepted.max(self.last)))
             }
-            Condition::Reacted => setup.has_had_turn().then(|| Trigger::at(now())),
+            Condition::Reacted => {
+                (setup.has_had_turn() || self.has_waited(self.patience)).then(|| Trigger::at(now()))
+            }
             Condition::Cancel => match &self.scenario.target {
                 Some(target) => nth_request(target.nth, &|it| target.matches(it)),
                 // The cancel/replace of standard FIX counts too, although its order stays.
