@@ -13,6 +13,8 @@ pub(super) struct Estimate {
     workers: usize,
     /// The time of a run, if it is known in advance.
     expected: Option<Duration>,
+    /// One of the runs is known to take this long.
+    pub(super) longest: Duration,
     ended: Vec<Duration>,
     announced: Option<Duration>,
 }
@@ -41,7 +43,7 @@ impl Estimate {
         let rests = running.iter().map(|time| run.saturating_sub(*time));
         let work = rests.clone().sum::<Duration>() + run * waiting as u32;
         let longest = if waiting > 0 { run } else { rests.max()? };
-        let total = elapsed + longest.max(work / self.workers as u32);
+        let total = self.longest.max(elapsed + longest.max(work / self.workers as u32));
         if self.announced.is_some_and(|old| {
             old.abs_diff(total) <= CHANGE_MIN.max(old.min(total) * CHANGE_MAX / 100)
         }) {

@@ -75,6 +75,10 @@ pub(super) fn run<'a>(
     let real_run_time = Duration::from_secs(plan.options.patience) + REAL_TIME_BESIDE_PATIENCE;
     let mut estimate =
         Estimate::new(workers, (!plan.timing.is_simulated()).then_some(real_run_time));
+    // A bot that has only bought so far is likely to use up the real time of the search for its sale.
+    if queue.jobs.iter().any(|job| plan.for_job(*job).timing != plan.timing) {
+        estimate.longest = Duration::from_secs(plan.options.patience);
+    }
     let began = Instant::now();
     let (sender, results) = mpsc::channel();
     let mut running = Vec::new();
