@@ -11,7 +11,7 @@ pub enum UnconfirmedPolicy {
     /// A node runs on the folder or is about to, and may replace them.
     Exclude,
     IncludeAndWarn,
-    /// The caller reports [`Folder::unconfirmed`] itself.
+    /// The caller reports `Folder::unconfirmed` itself.
     Include,
 }
 
