@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::branch::{Branch, NODE};
 use crate::client::{NODES, NewOrder};
 use crate::cluster::Cluster;
-use crate::configuration::STANDBY_PORT;
+use crate::configuration::{FIX_PORT, STANDBY_PORT};
 use crate::node::Node;
 use crate::probes::last_sequence;
 use crate::verdicts::Check;
@@ -36,6 +36,10 @@ impl Standby {
             "report.enabled": false,
         });
         let mut branch = Branch::new(cluster, &settings)?;
+        // `promote` rejects a standby that lacks a service of its primary.
+        branch.node.settings[FIX_PORT] = json!("127.0.0.1:0");
+        branch.node.settings["fanout.url"] =
+            cluster.node(cluster.witness).settings["fanout.url"].clone();
         branch.node.wipe(&cluster.node(cluster.witness).data)?;
         branch.node.start()?;
         let mut standby = Standby { branch, fault: None, last_command: None };
