@@ -1,4 +1,4 @@
-//! What the account's owner does by hand, as in Binance's app: closing the bot's position, and canceling its orders.
+//! Scenario steps that act as the account's owner: they close the bot's position, or cancel its orders.
 
 use anyhow::Result;
 use cli_support::text::decimal;

@@ -1,4 +1,4 @@
-//! Where the commands of a data folder end. Every reader of a folder gets that from here.
+//! Finds the end of the command log, for every reader of a data folder.
 //!
 //! A cluster acknowledges a command when a majority has written it, and stores the commit position later. After a
 //! crash, the commands beyond that position are *unconfirmed*: they may have been acknowledged, or a later leader may

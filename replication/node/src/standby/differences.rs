@@ -1,4 +1,4 @@
-//! How a standby differs from its primary in what no log records: settings, flags and the clock.
+//! Compares a standby's settings, flags and clock with its primary's. The log records none of these.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
