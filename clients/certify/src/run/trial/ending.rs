@@ -103,7 +103,8 @@ impl Trial<'_> {
             Role::FirstControl => 0,
             Role::LastControl(steps) => steps,
         };
-        let (calm, orders) = (&mut self.steps.calm, &self.setup.observer.orders);
+        let calm = &mut self.steps.calm;
+        let orders = &self.setup.observer.orders;
         let first_order = orders.values().next().map(|it| it.accepted);
         if calm.done < wanted && calm.are_left(&self.setup) && first_order.is_some() {
             if calm.is_due(&self.setup) {
@@ -111,7 +112,7 @@ impl Trial<'_> {
             }
             return Ok(false);
         }
-        let last_step = self.setup.market_steps.last().map(|it| it.0);
+        let last_step = self.setup.market_steps.last().map(|(time, _)| *time);
         let since = |time: Option<Millis>| {
             self.setup.observer.now.saturating_sub(time.unwrap_or(self.started))
         };
@@ -175,7 +176,8 @@ impl Trial<'_> {
 
     /// One step follows the fault, and more while the bot places no order.
     fn has_more_steps(&self, trace: &Trace) -> bool {
-        let (calm, over) = (&self.steps.calm, Some(&self.steps.last));
+        let calm = &self.steps.calm;
+        let over = Some(&self.steps.last);
         self.job.scenario.controls() == Controls::Shared
             && self.plan.habits.orders > 0
             && calm.are_left(&self.setup)
@@ -225,6 +227,6 @@ impl Trial<'_> {
             is_calm: self.job.role == Role::Calm,
             facts,
         };
-        judge(case, checks).into_iter().map(|it| it.1.outcome).collect()
+        judge(case, checks).into_iter().map(|(_, finding)| finding.outcome).collect()
     }
 }
