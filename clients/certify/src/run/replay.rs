@@ -23,7 +23,7 @@ pub(super) struct Replay {
     pub(super) fast_forward_until: Millis,
     /// All runs last until then, so that they meet the same signals.
     pub(super) end: Millis,
-    /// The longest time between two of the bot's requests.
+    /// The longest time between two of the bot's requests, and at most one candle of its stream.
     pub(super) pause: Millis,
     /// The same from its entry to its exit.
     pub(super) pause_in_position: Millis,
@@ -36,10 +36,10 @@ impl Replay {
         let Some((entry, _)) = orders(record).next() else { return Vec::new() };
         let exit = exit_time(record);
         let last_order = exit.unwrap_or(entry);
-        let pause = longest_pause(record, 0..=last_order);
-        // A bot on a stream can be silent until its exit, and still decides after each candle.
+        // A bot on a stream can be silent until its next order, and still decides after each candle.
         let candle =
             streamed_candle_length(record).map_or(Millis::MAX, |length| length.max(MINUTE));
+        let pause = longest_pause(record, 0..=last_order).min(candle);
         let pause_in_position =
             longest_pause(record, entry..=exit.unwrap_or(Millis::MAX)).min(candle);
         let whole = Replay {
