@@ -7,15 +7,16 @@
     reason = "each has the contract of its C function"
 )]
 
+use std::cell::Cell;
 use std::fs::File;
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
-use std::{env, io, ptr};
+use std::{env, io, iter, ptr};
 
 use libc::{c_int, c_long, timespec};
 use memmap2::MmapRaw;
 
-use crate::shared::{FAR_FUTURE_S, SharedClock, WAKE_SIGNAL};
+use crate::shared::{FAR_FUTURE_S, SharedClock, Timer, WAKE_SIGNAL};
 use crate::virtual_clock::OWN_VARIABLE;
 
 const SECOND_NS: i64 = 1_000_000_000;
@@ -93,18 +94,36 @@ impl Clock {
         }
     }
 
-    /// Runs `wait` with a timeout that ends at the deadline, whether it is read as a span or as a time.
-    fn with_timer<T>(self, deadline: i64, wait: impl FnOnce(*const timespec) -> T) -> T {
+    /// Takes a free timer for this thread. Returns `None` if the deadline has passed, or if all are taken.
+    fn start_timer(self, deadline: i64) -> Option<&'static Timer> {
+        thread_local! {
+            /// It is tried first. The cost of a search would depend on the order in which the threads have started, and
+            /// so would the counts of `bench order`.
+            static LAST_INDEX: Cell<usize> = const { Cell::new(0) };
+        }
+        if deadline <= self.now() {
+            return None;
+        }
         // SAFETY: it only returns the id.
         let thread = unsafe { libc::gettid() };
-        let candidates = if deadline > self.now() { &self.0.timers[..] } else { &[] };
-        let mut timers = candidates.iter().zip(1..);
-        let free = timers
-            .find(|(timer, _)| timer.thread.compare_exchange(0, thread, SeqCst, SeqCst).is_ok());
-        let Some((timer, used)) = free else { return wait(&timespec { tv_sec: 0, tv_nsec: 0 }) };
-        self.0.timers_used.fetch_max(used, SeqCst);
+        let timers = &self.0.timers;
+        let take = |index: &usize| {
+            timers[*index].thread.compare_exchange(0, thread, SeqCst, SeqCst).is_ok()
+        };
+        let index = iter::once(LAST_INDEX.get()).chain(0..timers.len()).find(take)?;
+        LAST_INDEX.set(index);
+        self.0.timers_used.fetch_max(index + 1, SeqCst);
+        let timer = &timers[index];
         timer.deadline.store(deadline, SeqCst);
         timer.real_deadline[0].store(FAR_FUTURE_S, SeqCst);
+        Some(timer)
+    }
+
+    /// Runs `wait` with a timeout that ends at the deadline, whether it is read as a span or as a time.
+    fn with_timer<T>(self, deadline: i64, wait: impl FnOnce(*const timespec) -> T) -> T {
+        let Some(timer) = self.start_timer(deadline) else {
+            return wait(&timespec { tv_sec: 0, tv_nsec: 0 });
+        };
         let result = wait(timer.real_deadline.as_ptr().cast());
         timer.thread.store(0, SeqCst);
         result
@@ -126,7 +145,7 @@ impl Clock {
         (clock, time): (i32, *mut Time),
     ) -> i32 {
         if clock < 0
-            || [libc::CLOCK_PROCESS_CPUTIME_ID, libc::CLOCK_THREAD_CPUTIME_ID].contains(&clock)
+            || matches!(clock, libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID)
         {
             return real(clock, time);
         }
