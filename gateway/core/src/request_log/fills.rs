@@ -42,6 +42,10 @@ impl Knowledge {
         }
     }
 
+    pub(super) fn has_orders(&self) -> bool {
+        self.0.values().any(|learned| learned.first_order.is_some())
+    }
+
     /// The accounts that bots have used.
     pub(super) fn accounts(&self) -> impl Iterator<Item = AccountId> {
         self.0.keys().copied()

@@ -241,7 +241,8 @@ impl RequestLog {
         problems.extend(
             state.knowledge.accounts().flat_map(|account| small_orders::of(account, views)),
         );
-        if state.unused_lists > 0 {
+        // A bot that trades reloads the list from time to time.
+        if state.unused_lists > 0 && !state.knowledge.has_orders() {
             problems.push(Problem { count: state.unused_lists, ..advice::of_unused_list() });
         }
         problems
