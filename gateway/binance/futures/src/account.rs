@@ -315,13 +315,8 @@ pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
             && params.get("incomeType").is_none_or(|it| it == income_type(row.kind))
             && page.holds(0, row.stamp)
     });
-    let rows = match params.integer("page")?.map(usize::try_from) {
-        None => bounded(rows, page.is_from_start, page.limit),
-        Some(Ok(number @ 1..)) => {
-            rows.skip((number - 1).saturating_mul(page.limit)).take(page.limit).collect()
-        }
-        Some(_) => return Err(ApiError::invalid("page")),
-    };
+    // Binance has removed the parameter `page`, so it has no effect here either.
+    let rows = bounded(rows, page.is_from_start, page.limit);
     Ok(list(call.unit, rows, |json, row| {
         let wallet = views.market.wallets().find(|(wallet, _)| *wallet == row.asset);
         let trade = if row.trade.0 == 0 { String::new() } else { row.trade.0.to_string() };

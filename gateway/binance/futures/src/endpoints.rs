@@ -121,7 +121,7 @@ const MARKET: &[Endpoint] = &[
     public(Method::ExchangeInfo, (NONE, NONE), weight::<1>, Query(exchange_info::exchange_info)),
     public(Method::Depth, (SYMBOL, &["limit"]), market::depth_weight, Query(market::depth)),
     public(Method::RecentTrades, (SYMBOL, &["limit"]), weight::<5>, History(market::recent_trades)),
-    public(Method::FuturesHistoricalTrades, (SYMBOL, &["fromId", "limit"]), weight::<20>,
+    public(Method::FuturesHistoricalTrades, (SYMBOL, &["fromId", "limit"]), weight::<200>,
         History(market::historical_trades)),
     public(Method::AggregateTrades, (SYMBOL, &["fromId", "startTime", "endTime", "limit"]),
         weight::<20>, History(market::aggregate_trades)),
