@@ -52,6 +52,9 @@ pub const RULES_EPOCHS: u32 = 15;
 /// generated markets continue after a jump or a pause (docs/internals/rules-venue.md §35).
 pub const RULES_JOINT_PRICES: u32 = 16;
 
+/// From this version on, the levels of a generated book vary in size (docs/internals/rules-venue.md §36).
+pub const RULES_VARIED_SIZES: u32 = 17;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

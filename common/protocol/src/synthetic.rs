@@ -2,6 +2,8 @@
 //! the book is computed from the last price (docs/concepts/fills.md). Readers compute the same levels from
 //! [`SyntheticBook`], which keeps the log small.
 
+use xxhash_rust::xxh3::xxh3_64;
+
 use crate::envelope::Envelope;
 use crate::ids::{AggregateTradeId, InstrumentId, Stamp, TradeId, UpdateId};
 use crate::number::{Amount, Price, Quantity, SCALE};
@@ -11,6 +13,8 @@ use crate::words::Side;
 pub const SYNTHETIC_LEVELS: u64 = 20;
 /// The quantity of one side, as a multiple of its best level: the sum of the squares up to the last level.
 const SIDE_DEPTHS: u64 = SYNTHETIC_LEVELS * (SYNTHETIC_LEVELS + 1) * (2 * SYNTHETIC_LEVELS + 1) / 6;
+/// This bit of [`SyntheticBook::spacing`] marks a book with varied sizes. No distance between valid prices has it.
+const VARIED_SIZES: u64 = 1 << 63;
 /// The points that one [`PlayTrades`] carries: enough for most candles.
 pub const POINTS_PER_COMMAND: usize = 22;
 /// The trades that one [`SourceTraded`] carries.
@@ -86,6 +90,7 @@ part! {
     pub struct SyntheticBook {
         pub bid: Price,
         pub ask: Price,
+        /// Its highest bit is set by [`SyntheticBook::with_varied_sizes`].
         pub spacing: Price,
         pub depth: Quantity,
         /// For bids and asks: the quantity that is missing from the best levels, because local orders took it.
@@ -98,11 +103,37 @@ impl SyntheticBook {
         self.depth.is_zero()
     }
 
+    /// Gives level `n` from 1 to `2n²` times `depth`, so that the book has an imbalance.
+    pub fn with_varied_sizes(self) -> SyntheticBook {
+        SyntheticBook { spacing: Price(self.spacing.0 | VARIED_SIZES), ..self }
+    }
+
+    /// The hash that varies a size, in a book with varied sizes. It depends only on what the book shows, so it tells
+    /// nothing about later prices.
+    fn size_hash(&self, side: Side, number: u64) -> Option<u64> {
+        let inputs = [self.bid.0, self.depth.0, side as u64, number].map(u64::to_le_bytes);
+        (self.spacing.0 & VARIED_SIZES != 0).then(|| xxh3_64(inputs.as_flattened()))
+    }
+
+    /// The quantity of a level, as a multiple of `depth`.
+    fn depths_at(&self, side: Side, number: u64) -> u64 {
+        let usual = number * number;
+        self.size_hash(side, number).map_or(usual, |hash| 1 + hash % (2 * usual))
+    }
+
+    /// The largest quantity of a side, as a multiple of `depth`. Both sides of a very cheap coin reach it, so it is
+    /// varied too.
+    fn depths_max(&self, side: Side) -> u64 {
+        let most = Quantity::MAX.0 / self.depth.0.max(1);
+        most - self.size_hash(side, 0).map_or(0, |hash| hash % (most / 2 + 1))
+    }
+
     /// Returns price and quantity, from the best level outwards.
     pub fn levels(&self, side: Side) -> impl Iterator<Item = (Price, Quantity)> + use<> {
-        let SyntheticBook { bid, ask, spacing, depth, hidden } = *self;
+        let book @ SyntheticBook { bid, ask, depth, hidden, .. } = *self;
+        let spacing = Price(self.spacing.0 & !VARIED_SIZES);
         let mut hidden = hidden[side as usize].0;
-        let mut depths_left = Quantity::MAX.0 / depth.0.max(1);
+        let mut depths_left = self.depths_max(side);
         let count = match spacing.is_zero() {
             _ if self.is_empty() => 0,
             true => 1,
@@ -114,7 +145,7 @@ impl SyntheticBook {
                 Side::Buy => bid.0.saturating_sub(distance),
                 Side::Sell => ask.0.saturating_add(distance),
             });
-            let depths = if count == 1 { SIDE_DEPTHS } else { number * number };
+            let depths = if count == 1 { SIDE_DEPTHS } else { book.depths_at(side, number) };
             let depths = depths.min(depths_left);
             depths_left -= depths;
             let all = depth.0 * depths;

@@ -14,7 +14,7 @@ use crate::matching::plan::{Remaining, Taker, reaches};
 use crate::matching::slab::Order;
 use crate::order_manager::filters::has_value;
 use alloc::vec::Vec;
-use protocol::rules::RULES_NO_TOUCH_FILLS;
+use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_VARIED_SIZES};
 use protocol::synthetic::*;
 use protocol::*;
 
@@ -123,7 +123,10 @@ impl MirrorUpdater<'_> {
             shape = shape.with_room_for_all_levels();
         }
         let (tick, lot) = (market.rules.price.unit(), market.rules.lots.unit());
-        let book = shape.around((state.price, state.taker), tick, lot);
+        let mut book = shape.around((state.price, state.taker), tick, lot);
+        if self.engine.rules >= RULES_VARIED_SIZES && market.price_model.is_some() {
+            book = book.with_varied_sizes();
+        }
         SyntheticBook { hidden: state.impact.map(|it| it.taken), ..book }
     }
 

@@ -31,6 +31,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 const AHEAD_OF_LOG_MAX_NS: u64 = SECOND_NS * 11 / 10;
 /// The best level of a book has the volume of this many average seconds.
 const DEPTH_SECONDS: u64 = 3;
+/// A side has at most the largest quantity. This leaves room for several levels.
+const DEPTH_MAX: u128 = Quantity::MAX.0 as u128 / 20;
 const OPENING_TIMEOUT: Duration = Duration::from_secs(2);
 /// The most missed funding payments that one contract makes in a second.
 const PAYMENTS_MAX: usize = 100;
@@ -232,12 +234,14 @@ impl Update {
 
 fn trades(instrument: InstrumentId, path: &PricePath, seconds: Range<u64>) -> Vec<Command> {
     let PriceModel { tick, step, volume_per_second, .. } = *path.model();
+    // The sizes of the levels follow from the price and the depth. This changes them while the price stands.
+    let per_mille = u128::from(1_000 + seconds.end % 100);
     let trades = seconds.map(|second| path.trade(Stamp(second * SECOND_NS)));
     let points = summary(&Vec::from_iter(trades), step);
     let Some(last) = points.last() else { return Vec::new() };
     let usual = BookShape::default();
     let depth = u128::from(volume_per_second.0) * u128::from(DEPTH_SECONDS);
-    let depth = usual.depth_for_tick(depth, last.price, tick).min(Quantity::MAX.0.into());
+    let depth = usual.depth_for_tick(depth, last.price, tick).min(DEPTH_MAX) * per_mille / 1_000;
     let shape = BookShape { depth: Quantity(depth as u64), ..usual };
     PlayTrades::parts(instrument, shape, &points).map(Command::from).collect()
 }

@@ -22,6 +22,8 @@ struct Seen {
     ask: f64,
     /// What takers bought in the step's candle, less what they sold.
     flow: f64,
+    /// The quantity of the best five bids, less that of the asks.
+    imbalance: f64,
 }
 
 type TradeSource = fn(&PricePath, i64) -> SourcePoint;
@@ -48,7 +50,7 @@ fn against_the_tick(seen: &[Seen], position: f64) -> f64 {
     }
 }
 
-const STRATEGIES: [(&str, Strategy); 6] =
+const STRATEGIES: [(&str, Strategy); 8] =
     [
         ("against the tick", against_the_tick),
         ("with the last taker", |seen, _| {
@@ -56,6 +58,8 @@ const STRATEGIES: [(&str, Strategy); 6] =
         }),
         ("with the order flow", |seen, _| sign(seen[seen.len() - 1].flow)),
         ("against the order flow", |seen, _| -sign(seen[seen.len() - 1].flow)),
+        ("with the imbalance", |seen, _| sign(seen[seen.len() - 1].imbalance)),
+        ("against the imbalance", |seen, _| -sign(seen[seen.len() - 1].imbalance)),
         ("momentum", |seen, _| sign(change(seen, 20))),
         ("mean reversion", |seen, _| -sign(change(seen, 20))),
     ];
@@ -75,7 +79,15 @@ fn watch(path: &PricePath, step_seconds: i64, trade: TradeSource) -> Vec<Seen> {
         let book = shape.around((last.price, last.taker), path.model().tick.0, 1);
         let candle = path.candle(at(second - step_seconds), at(second));
         let flow = (candle.bought - candle.sold).0 as f64;
-        Seen { last, bid: book.bid.0 as f64, ask: book.ask.0 as f64, flow }
+        let total = |side| {
+            book.with_varied_sizes()
+                .levels(side)
+                .take(5)
+                .map(|(_, size)| size.0 as f64)
+                .sum::<f64>()
+        };
+        let imbalance = total(Side::Buy) - total(Side::Sell);
+        Seen { last, bid: book.bid.0 as f64, ask: book.ask.0 as f64, flow, imbalance }
     };
     (0..STEPS).map(see).collect()
 }

@@ -80,6 +80,7 @@ fn the_schemas_of_futures_are_announced_only_once_their_rules_are_in_force() {
     assert_ne!(schemas(RULES_FUTURES), schemas(RULES_FIX));
     assert_ne!(schemas(RULES_RECORDED_VOLUME), schemas(RULES_FUTURES));
     assert_ne!(schemas(RULES_JOINT_PRICES), schemas(RULES_EPOCHS));
+    assert_ne!(schemas(RULES_VARIED_SIZES), schemas(RULES_JOINT_PRICES));
     let newest = Hello { rules: RULES_FUTURES, ..hello(1, 7) };
     assert_eq!(Hello::read(&newest.to_bytes()), Some(newest));
 }
