@@ -29,7 +29,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long after its end a candle is requested, so that the venue has completed it.
 const CLOSE_DELAY_NS: u64 = 2 * SECOND_NS;
 /// The number of symbols whose whole history is downloaded at once.
-const DOWNLOADS_MAX: usize = 2;
+const DOWNLOADS_MAX: usize = 8;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const STATUS_INTERVAL: Duration = Duration::from_millis(250);
 

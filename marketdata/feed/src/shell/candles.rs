@@ -23,6 +23,8 @@ const CANDLES: usize = 1_000;
 const MINUTES: usize = 7 * 24 * 60 + 2;
 /// The most requests for one interval of one symbol.
 const PAGES_MAX: usize = 12;
+/// A symbol takes about 28 requests, and a distant venue a quarter of a second for each.
+const REQUESTS_MAX: usize = 16;
 /// A page that fails is requested this often in all.
 const PAGE_TRIES: u32 = 3;
 /// If the venue asks for a longer pause, the start does not wait for it.
@@ -51,7 +53,8 @@ impl CandleClient {
         let blocked = BlockedHosts::default();
         let clients = options.markets.iter().map(|market| {
             let rest = RestClient::new(net.clone(), blocked.clone(), options.http, &*market.venue)
-                .in_background();
+                .in_background()
+                .with_requests_max(REQUESTS_MAX);
             CandleClient { venue: Arc::clone(&market.venue), rest }
         });
         clients.collect()

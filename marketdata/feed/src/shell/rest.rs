@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 
 use super::clock::{now_ns, sleep_until_ns};
 use super::error::Error;
-use super::http::{self, HttpOptions, Response};
+use super::http::{HttpOptions, Pool, Response};
 use super::net::{Net, Target};
 use super::socket::Socket;
 use crate::adapter::{Limits, Venue};
@@ -43,6 +43,7 @@ static WEIGHTS: Mutex<BTreeMap<(String, &str), Weights>> = Mutex::new(BTreeMap::
 
 pub(crate) struct RestClient {
     net: Net,
+    pool: Pool,
     blocked: BlockedHosts,
     options: HttpOptions,
     market: &'static str,
@@ -54,6 +55,8 @@ pub(crate) struct RestClient {
     connects: RefCell<Budget>,
     /// Limits concurrent requests; first come, first served.
     permits: Semaphore,
+    /// The permits that successful responses may still add.
+    further_permits: Cell<usize>,
 }
 
 impl RestClient {
@@ -65,6 +68,7 @@ impl RestClient {
     ) -> RestClient {
         RestClient {
             net,
+            pool: Pool::default(),
             blocked,
             options,
             market: venue.market(),
@@ -73,12 +77,20 @@ impl RestClient {
             waited_ns: Cell::new(0),
             connects: RefCell::new(Budget::new(CONNECTS_MAX, CONNECTS_WINDOW_NS)),
             permits: Semaphore::new(REQUESTS_MAX),
+            further_permits: Cell::new(0),
         }
     }
 
-    /// Makes it leave half of the weight for the snapshots of books.
+    /// Makes it leave half of the weight for the snapshots of books, unless those come in the stream.
     pub(crate) fn in_background(self) -> RestClient {
-        RestClient { reserve: self.limits.own_weight() / 2, ..self }
+        let has_stream_snapshots = self.limits.subscriptions > 0;
+        let reserve = if has_stream_snapshots { 0 } else { self.limits.own_weight() / 2 };
+        RestClient { reserve, ..self }
+    }
+
+    /// Allows up to this many concurrent requests, once the venue has accepted the first ones.
+    pub(crate) fn with_requests_max(self, count: usize) -> RestClient {
+        RestClient { further_permits: Cell::new(count - REQUESTS_MAX), ..self }
     }
 
     pub(crate) fn is_rate_limited(&self, now: u64) -> bool {
@@ -90,12 +102,16 @@ impl RestClient {
         let _permit = self.permits.acquire().await;
         let host = Target::parse(url)?.authority;
         self.wait_for(&host, |now| self.spend(&host, now, weight)).await;
-        let response = http::get(&self.net, url, self.options).await?;
+        let response = self.pool.get(&self.net, url, self.options).await?;
         let Response { status, retry_after_s, used_weight, .. } = response;
         self.with_weights(&host, |it| {
             it.address.handle_response(now_ns(), status, retry_after_s, used_weight);
             self.record_block(&host, status, &it.address);
         });
+        if status == 200 && self.further_permits.get() > 0 {
+            self.further_permits.update(|count| count - 1);
+            self.permits.add_permits(1);
+        }
         Ok(response)
     }
 
