@@ -46,13 +46,18 @@ function setCandleInterval(interval) {
   void loadCandles();
 }
 
+const RETRY_MS = 5000;
+let retry = 0;
+
 export async function loadCandles() {
   const { symbol, interval } = S;
   if (!S.instruments.has(symbol)) return;
-  // After a failure they are loaded again when the connection is back.
+  clearTimeout(retry);
   const rows = await get(`/api/v3/klines?symbol=${symbol}&interval=${interval}&limit=${KEPT}`).catch(
     () => null,
   );
+  // A mirror rejects the request until it has its venue's candles.
+  if (!rows) retry = setTimeout(loadCandles, RETRY_MS);
   if (!rows || symbol !== S.symbol || interval !== S.interval) return;
   const isAutomatic = interval === '1m' && !sessionStorage.getItem('interval') && !recordedInterval();
   if (isAutomatic && rows.length < MINUTES_MIN) return setCandleInterval('1s');

@@ -17,7 +17,8 @@ use feed::shell::clock::now_ns;
 use feed::shell::net::Net;
 use feed::update::Listing;
 use futures_util::future::join_all;
-use marketdata::{Interval, Past};
+use gateway_core::state::views::{CandleState, MissingCandles};
+use marketdata::Interval;
 use mirror::MirrorStatus;
 use protocol::{SECOND_NS, Stamp};
 use tokio::sync::Semaphore;
@@ -30,20 +31,25 @@ const START_TIMEOUT: Duration = Duration::from_secs(20);
 const CLOSE_DELAY_NS: u64 = 2 * SECOND_NS;
 /// The number of symbols whose whole history is downloaded at once.
 const DOWNLOADS_MAX: usize = 8;
+/// The pause after a failed download doubles from the first to the second.
+const RETRY_PAUSE_MIN: Duration = Duration::from_secs(2);
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const STATUS_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Starts the downloads, and if the venues are reachable waits for the first of each listing. `pasts` gets the index
-/// of a listing and its history, at most twice for each. `listings` must be in the order of the options.
+/// of a listing with its history, or with the reason why it has none yet. `listings` must be in the order of the options.
 pub(crate) fn download(
     options: FeedOptions,
     listings: Vec<Listing>,
-    (status, pasts): (Arc<MirrorStatus>, Sender<(usize, Past)>),
+    (status, pasts): (Arc<MirrorStatus>, Sender<(usize, CandleState)>),
     is_reachable: bool,
     signals: &Signals,
 ) -> Result<()> {
     let net = Net::new(&options.net)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let missing = if is_reachable { MissingCandles::Loading } else { MissingCandles::Failed };
+    (0..listings.len()).try_for_each(|index| pasts.send((index, Err(missing))))?;
     let pending = Arc::new(AtomicUsize::new(listings.len()));
     let permits = Semaphore::new(DOWNLOADS_MAX);
     let downloads = Downloads { status, pasts, pending: Arc::clone(&pending), permits };
@@ -67,7 +73,9 @@ pub(crate) fn download(
     let began = Instant::now();
     while pending.load(Ordering::Acquire) > 0 && !signals.stop.load(Ordering::Acquire) {
         if began.elapsed() > START_TIMEOUT {
-            warn!("the candle history is not complete yet; the exchange starts and adds it later");
+            warn!(
+                "the candle history is not complete yet; the exchange starts, and rejects requests for klines until it is"
+            );
             break;
         }
         thread::sleep(POLL_INTERVAL);
@@ -77,7 +85,7 @@ pub(crate) fn download(
 
 struct Downloads {
     status: Arc<MirrorStatus>,
-    pasts: Sender<(usize, Past)>,
+    pasts: Sender<(usize, CandleState)>,
     /// The number of listings whose first download has not ended.
     pending: Arc<AtomicUsize>,
     permits: Semaphore,
@@ -89,17 +97,29 @@ impl Downloads {
         let name = format!("{}/{} {}", listing.venue, listing.market, listing.symbol);
         // The receiver is gone only if the exchange stops.
         let send = |past| drop(self.pasts.send((index, past)));
-        let permit = self.permits.acquire().await;
-        match client.update(listing, &mut history).await {
-            Ok(()) => send(history.until(Interval::Seconds1.open_time(Stamp(now_ns()), 0))),
-            Err(cause) => warn!(
-                "{}: no candle history, so klines and tickers begin now: {}",
-                Escaped(&name),
-                Escaped(&cause)
-            ),
+        let mut pause = RETRY_PAUSE_MIN;
+        for attempt in 1_u64.. {
+            let permit = self.permits.acquire().await;
+            let downloaded = client.update(listing, &mut history).await;
+            drop(permit);
+            send(match downloaded {
+                Ok(()) => Ok(history.until(Interval::Seconds1.open_time(Stamp(now_ns()), 0))),
+                Err(_) => Err(MissingCandles::Failed),
+            });
+            if attempt == 1 {
+                self.pending.fetch_sub(1, Ordering::Release);
+            }
+            let Err(cause) = downloaded else { break };
+            if attempt == 1 {
+                warn!(
+                    "{}: no candle history, so klines are rejected until a retry gets it: {}",
+                    Escaped(&name),
+                    Escaped(&cause)
+                );
+            }
+            sleep(pause).await;
+            pause = RETRY_PAUSE_MAX.min(2 * pause);
         }
-        drop(permit);
-        self.pending.fetch_sub(1, Ordering::Release);
         while !self.is_following(index) {
             sleep(STATUS_INTERVAL).await;
         }
@@ -107,7 +127,7 @@ impl Downloads {
         sleep(Duration::from_nanos((end.0 + CLOSE_DELAY_NS).saturating_sub(now_ns()))).await;
         match client.update(listing, &mut history).await {
             Ok(()) => {
-                send(history.until(end));
+                send(Ok(history.until(end)));
                 info!("{}: the candle history is complete", Escaped(&name));
             }
             Err(cause) => warn!(

@@ -14,11 +14,11 @@ use gateway::Apis;
 use gateway_core::options::Time;
 use gateway_core::state::limits::Limits;
 use gateway_core::state::link::OrderBookSource;
+use gateway_core::state::views::CandleState;
 use gateway_core::state::{EventLogError, SharedState, ViewCore};
 use gateway_core::{Gateway, Options, Role, SocketCounter, WakeSignal};
 use gateway_faults::{Faults, OrderLatency, VenueNames};
 use inspect::fault_hits;
-use marketdata::Past;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use node_link::{EventLog, FeedLog, NodeLink, SlotLink};
@@ -361,9 +361,9 @@ impl GatewayThread {
     }
 
     /// Replaces the history of a mirrored symbol.
-    pub(super) fn set_past(&self, symbol: &str, past: Past) {
+    pub(super) fn set_past(&self, symbol: &str, past: CandleState) {
         if let Some(gateway) = self.gateway.upgrade() {
-            gateway.views().views.market.set_past(symbol, past);
+            gateway.views().views.set_past(symbol, past);
         }
     }
 

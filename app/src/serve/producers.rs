@@ -169,7 +169,7 @@ impl GatewaySlot {
         loader.catch_up()?;
         let reader = loader.reader;
         for (symbol, past) in start.sources.iter().flat_map(Sources::all_pasts) {
-            models.views.market.set_past(symbol, past);
+            models.views.set_past(symbol, past);
         }
         for (instrument, past) in
             start.sources.iter().flat_map(|it| it.instruments.iter().zip(&it.contract_pasts))

@@ -13,6 +13,7 @@ use config::generated::Prices;
 use config::{Config, Instrument, Source};
 use feed::update::{Detail, Listing};
 use gateway_core::options::Time;
+use gateway_core::state::views::CandleState;
 use inspect::point_in_time::utc;
 use marketdata::{ContractPast, Past, PastLimits};
 use mirror::{MirrorStatus, Rounds};
@@ -55,10 +56,10 @@ pub(super) struct Sources {
     pub(super) rounds: Cell<Option<Rounds>>,
     /// For each listing of a recording, the number of trades before the replay.
     pub(super) past_trades: Vec<u64>,
-    /// The histories that the views do not have yet, with the index of their listing: at most two for each.
-    pasts: Receiver<(usize, Past)>,
+    /// The histories that the views do not have yet, with the index of their listing.
+    pasts: Receiver<(usize, CandleState)>,
     /// The newest history of each live listing. A restart within this process needs it again.
-    downloaded: RefCell<BTreeMap<usize, Past>>,
+    downloaded: RefCell<BTreeMap<usize, CandleState>>,
     /// For each listing of a recording.
     pub(super) contract_pasts: Vec<ContractPast>,
     /// For each listing of generated prices, the model of its history.
@@ -143,7 +144,7 @@ impl Sources {
             first_time = replay.span.0;
             contract_pasts = replay.contract_pasts;
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
-            replay.pasts.into_iter().enumerate().try_for_each(|past| sender.send(past))?;
+            replay.pasts.into_iter().map(Ok).enumerate().try_for_each(|past| sender.send(past))?;
             (rounds, span) = (Some(replay.rounds), Some(replay.span));
             (recording, first_marks) = (Some(replay.recording), replay.first_marks);
             replay.listings
@@ -229,7 +230,7 @@ impl Sources {
     }
 
     /// Returns the histories that have become available since the last call, with their symbols.
-    pub(super) fn new_pasts(&self) -> impl Iterator<Item = (&str, Past)> {
+    pub(super) fn new_pasts(&self) -> impl Iterator<Item = (&str, CandleState)> {
         self.pasts.try_iter().filter_map(|(index, past)| {
             if self.recorded_from.is_none() {
                 self.downloaded.borrow_mut().insert(index, past.clone());
@@ -239,14 +240,14 @@ impl Sources {
     }
 
     /// Returns the histories for views that are built anew.
-    pub(super) fn all_pasts(&self) -> impl Iterator<Item = (&str, Past)> {
+    pub(super) fn all_pasts(&self) -> impl Iterator<Item = (&str, CandleState)> {
         let downloaded = self.downloaded.borrow().clone();
         let earlier =
             downloaded.into_iter().filter_map(|(index, past)| self.with_symbol(index, past));
         earlier.chain(self.new_pasts())
     }
 
-    fn with_symbol(&self, index: usize, past: Past) -> Option<(&str, Past)> {
+    fn with_symbol(&self, index: usize, past: CandleState) -> Option<(&str, CandleState)> {
         Some((self.instruments.get(index)?.symbol.as_str(), past))
     }
 

@@ -193,6 +193,15 @@ impl ApiError {
         ApiError::new(-1008, text)
     }
 
+    pub fn missing_candles() -> ApiError {
+        let error = ApiError::new(
+            -1008,
+            "The mirror has not got its venue's candles yet. Please try again.",
+        );
+        let advice = "start the bot when /readyz no longer lists them. The exchange's log says if the download fails";
+        ApiError { advice: Some(advice.into()), ..error }
+    }
+
     pub fn cut_off() -> ApiError {
         ApiError::new(
             -1008,

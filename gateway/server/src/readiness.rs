@@ -6,6 +6,7 @@ use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::host::ReportState;
 use gateway_core::state::venues::Venues;
+use gateway_core::state::views::{MissingCandles, Views};
 use gateway_core::state::{Host, NodeFaults, NodeState, history_storage};
 use gateway_core::wire::http::json;
 use gateway_faults::Faults;
@@ -62,6 +63,7 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
     let mut problems = Problems::default();
     problems.of_node(gateway, &gateway.host.node.state());
     problems.of_feeds(&gateway.views().views.venues);
+    problems.of_candles(&gateway.views().views);
     problems.of_reports(&gateway.host.store.reports());
     let rules = faults.map(Faults::active_rules).filter(|it| !it.is_empty());
     problems
@@ -161,6 +163,20 @@ impl Problems {
             let what =
                 format!("report: {} is {minutes} minutes behind, and the log grows", late.name);
             self.warnings.push(what);
+        }
+    }
+
+    /// A venue that cannot be reached must not keep the node out of service.
+    fn of_candles(&mut self, views: &Views) {
+        for (symbol, missing) in &views.missing_candles {
+            match missing {
+                MissingCandles::Loading => self
+                    .errors
+                    .push(format!("starting: the candles of {symbol} are being downloaded")),
+                MissingCandles::Failed => self
+                    .warnings
+                    .push(format!("mirror: {symbol} has no candles, because their download fails")),
+            }
         }
     }
 

@@ -201,17 +201,41 @@ impl Query {
         let named =
             ["symbol", "symbols", "pair"].into_iter().find_map(|name| self.params.get(name));
         let Some(symbols) = named else { return core.price_readers.note_all() };
-        let market = &core.views.market;
         for symbol in symbols.split(['[', '"', ',', ']']) {
-            let instrument = match self.scope {
-                LimitScope::Spot => market.by_symbol(symbol),
-                LimitScope::Futures => market.contract_by_symbol(symbol).map(|(found, _)| found),
-            };
+            let instrument = self.instrument(&core.views, symbol);
             instrument.into_iter().for_each(|instrument| core.price_readers.note(instrument.id));
         }
     }
 
+    fn instrument<'v>(&self, views: &'v Views, symbol: &str) -> Option<&'v marketdata::Instrument> {
+        match self.scope {
+            LimitScope::Spot => views.market.by_symbol(symbol),
+            LimitScope::Futures => views.market.contract_by_symbol(symbol).map(|(found, _)| found),
+        }
+    }
+
+    /// A bot loads its candles once, and would keep a short history.
+    fn asks_for_missing_candles(&self, views: &Views) -> bool {
+        let is_for_candles = matches!(
+            self.endpoint.method,
+            Method::Klines
+                | Method::UiKlines
+                | Method::ContinuousKlines
+                | Method::MarkPriceKlines
+                | Method::IndexPriceKlines
+        );
+        if !is_for_candles || views.missing_candles.is_empty() {
+            return false;
+        }
+        let symbol = self.params.get("symbol").or(self.params.get("pair")).unwrap_or_default();
+        let instrument = self.instrument(views, &symbol.to_uppercase());
+        instrument.is_some_and(|instrument| views.missing_candles.contains_key(instrument.symbol()))
+    }
+
     fn run(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
+        if self.asks_for_missing_candles(views) {
+            return Err(ApiError::missing_candles());
+        }
         read_checked(|| self.run_handler(shared, views))?
     }
 

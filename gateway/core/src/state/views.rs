@@ -3,13 +3,14 @@
 //!
 //! **Invariants:** the views apply an event before any API is notified of it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use accounts::limits::{OrderCounts, Rules};
 use accounts::{Accounts, Kept};
 use history_files::SavedFiles;
 use marketdata::orders::OrderBooks;
-use marketdata::{History, Market};
+use marketdata::{History, Market, Past};
 use protocol::event::CommandBegan;
 use protocol::ids::SECOND_NS;
 use protocol::saved::LoadError;
@@ -27,10 +28,23 @@ use crate::options::Options;
 /// "Not found" is final this long after a request's `recvWindow` has ended.
 const FINAL_AFTER_NS: u64 = 2 * SECOND_NS;
 
+/// Why a live mirror does not have its venue's candles.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MissingCandles {
+    Loading,
+    /// The download is being retried.
+    Failed,
+}
+
+/// The history of a mirror, if it has one yet.
+pub type CandleState = Result<Past, MissingCandles>;
+
 /// The read models from which queries and market data are served.
 pub struct Views {
     pub host: Arc<Host>,
     pub market: Market,
+    /// By the symbol of each mirror that lacks them.
+    pub missing_candles: BTreeMap<String, MissingCandles>,
     /// The order-by-order books; `None` while nothing uses them.
     pub order_books: Option<OrderBooks>,
     pub accounts: Accounts,
@@ -81,6 +95,7 @@ impl Views {
         Views {
             host,
             market: Market::new(options.history),
+            missing_candles: BTreeMap::new(),
             order_books: Some(OrderBooks::default()),
             accounts: Accounts::new(retention, seed),
             history_storage: None,
@@ -101,6 +116,16 @@ impl Views {
             order_books_loaded_to: Sequence(0),
             history: options.history,
             retention,
+        }
+    }
+
+    pub fn set_past(&mut self, symbol: &str, state: CandleState) {
+        match state {
+            Ok(past) => {
+                self.missing_candles.remove(symbol);
+                self.market.set_past(symbol, past);
+            }
+            Err(missing) => _ = self.missing_candles.insert(symbol.to_owned(), missing),
         }
     }
 

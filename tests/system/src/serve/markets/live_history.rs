@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use test_support::until;
 
 use super::mock::{Mock, response};
-use super::{fidelity, get};
+use super::{Http, fidelity, get};
 use crate::serve::api::{now_ms, rows, units};
 use crate::serve::child::{Server, Setting, closed_address};
 
@@ -29,6 +29,11 @@ fn mirroring(folder: &Path, source: &str, (http, ws): (&str, &str)) -> Setting {
 fn klines(server: &Server, symbol: &str, interval: Interval) -> Vec<Value> {
     let target = format!("/api/v3/klines?symbol={symbol}&interval={interval}&limit=1000");
     rows(&get(server, &target)).to_vec()
+}
+
+fn has_candles(server: &Server, symbol: &str) -> bool {
+    Http::new(&server.http).get(&format!("/api/v3/klines?symbol={symbol}&interval=1h")).status
+        == 200
 }
 
 fn trade(venue: &Server, price: &str) {
@@ -156,7 +161,7 @@ fn every_market_has_a_history_in_the_units_of_its_mirror() {
         let server = mirroring(folder.path(), &source, (&mock.url, &no_streams())).start();
         let symbol = get(&server, "/feed/v1/mirror")[0]["symbol"].as_str().unwrap().to_owned();
         assert!(symbol.starts_with("1000000PEPEUSDT"), "{symbol}");
-        until("it has a history", || !klines(&server, &symbol, Interval::Days1).is_empty());
+        until("it has a history", || has_candles(&server, &symbol));
         for interval in Interval::ALL.into_iter().skip(1).take_while(|it| *it <= Interval::Days1) {
             let candles = klines(&server, &symbol, interval);
             let minutes = i128::from(interval.length_ns().unwrap() / protocol::MINUTE_NS);
@@ -186,7 +191,7 @@ fn a_venue_that_limits_the_requests_gets_no_more_and_the_exchange_starts() {
     let folder = tempfile::tempdir().unwrap();
     let server = mirroring(folder.path(), "bitget:BTCUSDT", (&mock.url, &no_streams())).start();
     until("it warns", || server.process.output().contains("HTTP 429"));
-    assert!(klines(&server, "BTCUSDT_BITGET", Interval::Hours1).is_empty());
+    assert!(!has_candles(&server, "BTCUSDT_BITGET"));
     server.stop();
     assert!(mock.take_requests().iter().filter(|it| it.0.contains("candles")).count() <= 4);
 }
