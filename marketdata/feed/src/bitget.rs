@@ -128,6 +128,16 @@ impl Bitget {
         }
     }
 
+    /// The URL of a v3 request about one symbol.
+    fn v3_url(&self, route: &str, symbol: &str) -> Option<String> {
+        let rest_url = self.rest_url.as_ref()?;
+        let category = self.product_name().to_uppercase();
+        Some(format!(
+            "{rest_url}/api/v3/market/{route}?category={category}&symbol={}",
+            encoded(symbol)
+        ))
+    }
+
     fn argument(&self, channel: &str, symbol: &str) -> String {
         let product = self.product_name();
         let symbol = serde_json::Value::from(symbol);
@@ -179,6 +189,12 @@ impl Venue for Bitget {
         "Bitget has no other hosts: follow binance or binance-us"
     }
 
+    fn newer_api_advice(&self) -> Option<&'static str> {
+        (self.version == Version::V2 && self.name != GENERATED_B).then_some(
+            "if Bitget has ended its API v2, set feed.bitget_version or --bitget-version to v3",
+        )
+    }
+
     fn connect_url(&self, _symbols: &[String]) -> String {
         self.ws_url.clone()
     }
@@ -211,6 +227,12 @@ impl Venue for Bitget {
     }
 
     fn metadata_requests(&self, symbol: &str) -> Option<MetadataRequests> {
+        if self.version == Version::V3 {
+            return Some(MetadataRequests {
+                description: (self.v3_url("instruments", symbol)?, 1),
+                last_price: (self.v3_url("tickers", symbol)?, 1),
+            });
+        }
         let (rest_url, symbol) = (self.rest_url.as_ref()?, encoded(symbol));
         let (paths, product) = match self.product {
             Product::Spot => (["spot/public/symbols", "spot/market/tickers"], String::new()),
@@ -225,10 +247,21 @@ impl Venue for Bitget {
     }
 
     fn time_url(&self) -> Option<String> {
-        Some(format!("{}/api/v2/public/time", self.rest_url.as_ref()?))
+        let path = match self.version {
+            Version::V2 => "/api/v2/public/time",
+            Version::V3 => "/api/v3/market/time",
+        };
+        Some(format!("{}{path}", self.rest_url.as_ref()?))
     }
 
     fn candle_request(&self, symbol: &str, interval: Interval) -> Option<CandleRequest> {
+        if self.version == Version::V3 {
+            // All its products have the intervals and the limits of v2's futures.
+            let (name, rows_max) = candles::of_bitget(interval, false)?;
+            let url =
+                format!("{}&interval={name}&limit={rows_max}", self.v3_url("candles", symbol)?);
+            return Some(CandleRequest { url, weight: 1, rows_max });
+        }
         let (rest_url, symbol) = (self.rest_url.as_ref()?, encoded(symbol));
         let (granularity, rows_max) = candles::of_bitget(interval, self.product == Product::Spot)?;
         let product = match self.product {

@@ -1,4 +1,4 @@
-//! Symbol metadata from a venue: Binance's exchangeInfo, and Bitget's symbols, products and contracts.
+//! Symbol metadata from a venue: Binance's exchangeInfo, and Bitget's symbols, products, contracts and instruments.
 //! Numbers here are in 10^-12 of the venue's own units.
 
 use protocol::feed::FEED_SCALE_MAX;
@@ -111,6 +111,12 @@ impl Catalog {
             let bare = symbol.split_once('_').filter(|(_, product)| product.ends_with("BL"));
             match self.envelope {
                 Some(_) => ["binance", market("contractType", "usdm"), symbol],
+                None if entry["category"]
+                    .as_str()
+                    .is_some_and(|name| name.ends_with("-FUTURES")) =>
+                {
+                    ["bitget", "mix", symbol]
+                }
                 None => ["bitget", market("pricePlace", "mix"), bare.map_or(symbol, |it| it.0)],
             }
         })
@@ -135,7 +141,7 @@ impl Catalog {
 
 fn halt(entry: &Value) -> Option<InstrumentStatus> {
     match entry["status"].as_str().or(entry["symbolStatus"].as_str())? {
-        "TRADING" | "online" | "normal" | "limit_open" | "gray" => None,
+        "TRADING" | "online" | "normal" | "limit_open" | "limit_close" | "gray" => None,
         "HALT" | "halt" | "maintain" | "restrictedAPI" => Some(InstrumentStatus::Halt),
         "CANCEL_ONLY" => Some(InstrumentStatus::CancelOnly),
         _ => Some(InstrumentStatus::Break),
@@ -162,12 +168,18 @@ fn of_bitget(entry: &Value) -> Result<Description, String> {
     let quote = text(entry, "quoteCoin")?;
     let steps = integer(&entry["priceEndStep"]).unwrap_or(1).max(1);
     let lot = last_place(entry, ["quantityPrecision", "quantityScale", "volumePlace"])?;
+    let tick =
+        last_place(entry, ["pricePrecision", "priceScale", "pricePlace"])? * u128::from(steps);
     Ok(Description {
         base: text(entry, "baseCoin")?,
-        tick: last_place(entry, ["pricePrecision", "priceScale", "pricePlace"])?
-            * u128::from(steps),
-        lot: number(entry, "sizeMultiplier")?.unwrap_or(lot),
-        notional_min: number(entry, "minTradeUSDT")?.filter(|_| quote == "USDT").unwrap_or(0),
+        tick: number(entry, "priceMultiplier")?.unwrap_or(tick),
+        lot: number(entry, "sizeMultiplier")?
+            .or(number(entry, "quantityMultiplier")?)
+            .unwrap_or(lot),
+        notional_min: number(entry, "minTradeUSDT")?
+            .or(number(entry, "minOrderAmount")?)
+            .filter(|_| quote == "USDT")
+            .unwrap_or(0),
         quote,
         ..Description::default()
     })
@@ -177,8 +189,11 @@ fn of_bitget(entry: &Value) -> Result<Description, String> {
 pub fn last_price(body: &[u8]) -> Result<(String, u128), String> {
     let response: Value =
         serde_json::from_slice(body).map_err(|error| format!("no JSON: {error}"))?;
-    let (ticker, field) =
-        response.pointer("/data/0").map_or((&response, "price"), |it| (it, "lastPr"));
+    let (ticker, field) = match response.pointer("/data/0") {
+        None => (&response, "price"),
+        Some(ticker) if ticker.get("lastPrice").is_some() => (ticker, "lastPrice"),
+        Some(ticker) => (ticker, "lastPr"),
+    };
     Ok((text(ticker, "symbol")?, number(ticker, field)?.unwrap_or(0)))
 }
 

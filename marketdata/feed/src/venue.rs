@@ -34,6 +34,11 @@ pub trait Venue: fmt::Debug + Send + Sync {
     /// What a user can do whose country the venue does not serve, besides using a proxy.
     fn regional_alternative(&self) -> &'static str;
 
+    /// How to select a newer version of the venue's API, if the venue may end this one.
+    fn newer_api_advice(&self) -> Option<&'static str> {
+        None
+    }
+
     /// Returns the WebSocket URL for these symbols, which may include the subscription.
     fn connect_url(&self, symbols: &[String]) -> String;
 

@@ -251,7 +251,10 @@ impl Driver {
             _ => None,
         };
         let Some(advice) = advice else {
-            self.out.notes.push((None, format!("{venue} {market}: {error}")));
+            let is_gone = matches!(error, Error::Rejected { status: 400 | 404 | 410, .. });
+            let newer = self.parts.session.venue().newer_api_advice().filter(|_| is_gone);
+            let newer = newer.map(|advice| format!("; {advice}")).unwrap_or_default();
+            self.out.notes.push((None, format!("{venue} {market}: {error}{newer}")));
             return self.lost(now, &error.to_string());
         };
         self.out.notes.push((None, format!("{venue} {market}: {error}: {advice}")));

@@ -192,7 +192,10 @@ impl<'a> MetadataClient<'a> {
             _ => regional.as_deref().unwrap_or("check the address"),
         };
         let words = quoted(&String::from_utf8_lossy(&response.body));
-        Err(format!("{url} responds with HTTP {} {words}; {advice}", response.status))
+        let newer =
+            self.venue.newer_api_advice().filter(|_| matches!(response.status, 400 | 404 | 410));
+        let newer = newer.map(|advice| format!("; {advice}")).unwrap_or_default();
+        Err(format!("{url} responds with HTTP {} {words}; {advice}{newer}", response.status))
     }
 }
 
