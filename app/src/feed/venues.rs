@@ -191,7 +191,15 @@ impl Venues {
             let known = of.is_empty() || self.venues.iter().any(|it| it == of);
             let shown = Escaped(text);
             ensure!(known, "--symbol {shown}: there is no --venue {of}");
-            ensure!(is_symbol(symbol), "--symbol {shown} is no symbol");
+            ensure!(
+                is_symbol(symbol),
+                "{shown} is no symbol: write it as the venue does, as in BTCUSDT"
+            );
+            if let Some(pair) = symbol.strip_suffix(".P") {
+                bail!(
+                    "{shown}: a contract is named by its venue, as in binance-usdm:{pair} or bitget-usdt-futures:{pair}"
+                );
+            }
         }
         Ok(())
     }

@@ -211,8 +211,12 @@ impl Venue for Binance {
     }
 
     fn regional_alternative(&self) -> &'static str {
+        let default = Binance::spot();
         match self.market {
             Market::Spot if self.name == BINANCE_US => "Outside the USA, follow binance",
+            Market::Spot if self.ws_url == default.ws_url && self.rest_url == default.rest_url => {
+                "Follow bitget, or in the USA binance-us (stream.binance.us)"
+            }
             Market::Spot => {
                 "Use the default hosts, data-stream.binance.vision and data-api.binance.vision, which serve market \
                  data where binance.com does not. In the USA you can also follow binance-us (stream.binance.us)"

@@ -54,7 +54,10 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         R::StpModeNotAllowed => ApiError::by_rules(
             "This symbol does not allow the specified self-trade prevention mode.",
         ),
-        R::MarketClosed => ApiError::by_rules("Market is closed."),
+        R::MarketClosed => {
+            let advice = "the symbol does not trade at this time, as in a gap of a recording or after its end: check its status in exchangeInfo";
+            ApiError { advice: Some(advice.into()), ..ApiError::by_rules("Market is closed.") }
+        }
         R::NoValue => ApiError::by_rules("Price * QTY is zero or less."),
         R::EmptyBook => {
             ApiError::new(rejected, "Order book liquidity is less than symbol minimum quantity.")
