@@ -10,8 +10,9 @@ use config::local::FeedSettings;
 use feed::adapter::{Mark, Trade};
 use feed::log::{FeedLog, FeedLogOptions};
 use feed::shell::clock::now_ns;
-use feed::shell::{Failure, Listener};
-use protocol::{FeedEvent, SECOND_NS};
+use feed::shell::{Failure, FeedOptions, Listener};
+use protocol::feed::FeedSourceDefined;
+use protocol::{FeedEvent, SECOND_NS, Text};
 use tracing::{error, warn};
 
 use super::mirroring::MirrorFeed;
@@ -37,8 +38,9 @@ impl PreparedFeed {
         }
         let venues = Venues::configured(settings);
         // Validate the options before a log is created.
-        venues.options().context("[feed]")?;
-        let log = open_log(data, settings)?;
+        let options = venues.options().context("[feed]")?;
+        let mut log = open_log(data, settings)?;
+        define_sources(&options, &mut log)?;
         Ok(Some(PreparedFeed { venues, log }))
     }
 
@@ -60,6 +62,27 @@ impl PreparedFeed {
         let thread = std::thread::Builder::new().name("feed".to_owned()).spawn(run);
         Ok(RunningFeed { thread: thread.context("cannot start a thread")?, signals })
     }
+}
+
+/// The gateway opens before the feed runs. It must know the venues' books by then, or it shows generated ones in their place.
+fn define_sources(options: &FeedOptions, log: &mut FeedLog) -> Result<()> {
+    let books = options
+        .markets
+        .iter()
+        .flat_map(|market| market.symbols.iter().map(|symbol| (&market.venue, symbol)));
+    for ((venue, symbol), source) in books.zip(0..) {
+        let defined = FeedSourceDefined {
+            source,
+            venue: Text::new(venue.name())?,
+            market: Text::new(venue.market())?,
+            symbol: Text::new(symbol)?,
+            price_scale: 0,
+            quantity_scale: 0,
+            depth_max: options.session.depth_max.try_into()?,
+        };
+        log.append(&defined.into());
+    }
+    Ok(log.publish(now_ns())?)
 }
 
 pub(crate) fn open_log(data: &Path, settings: &FeedSettings) -> Result<FeedLog> {

@@ -176,6 +176,7 @@ impl GatewaySlot {
         {
             models.views.market.set_contract_past(instrument.symbol.as_str(), past.clone());
         }
+        models.views.venues.has_been_live = !start.config.local.feed.sources.is_empty();
         host.served(models.views.sequence);
         let joined = JoinedGateway {
             slot: slot.without_reader(),

@@ -34,6 +34,8 @@ pub(super) struct VenueStream {
     is_own_due: bool,
     /// As [`Venues::hides`] last said.
     hides_own: bool,
+    /// Subscribers have got our own imbalance, and must be told if it is left out later.
+    has_sent_own: bool,
     /// Sources that changed since they were last sent.
     due: BTreeSet<u32>,
     /// There is a new subscriber, so every source is due.
@@ -56,6 +58,7 @@ impl VenueStream {
             subscribers: Subscribers::default(),
             is_own_due: true,
             hides_own: false,
+            has_sent_own: false,
             due: BTreeSet::new(),
             are_all_due: true,
             sent: Stamp(0),
@@ -106,6 +109,7 @@ impl VenueStream {
             });
             self.own_best.get_or_insert(own.depth.best_levels());
             self.own_flow.get_or_insert(0);
+            self.has_sent_own = true;
         }
         for source in venues.sources_of(&self.symbol.clone()) {
             if !self.send_update(source, venues.is_live(), now, publisher) {
@@ -172,6 +176,7 @@ impl VenueStream {
         if self.hides_own {
             return;
         }
+        self.has_sent_own = true;
         publisher.publish(&mut self.subscribers, |json| {
             json.object(|json| row.write_message(json, time))
         });
@@ -187,6 +192,11 @@ impl VenueStream {
     ) {
         let (Some(boundary), Some(own)) = (elapsed.first(INTERVAL_NS), own) else { return };
         self.hides_own = view.venues.hides(own, &self.symbol);
+        if self.hides_own && std::mem::take(&mut self.has_sent_own) {
+            publisher.publish_as(MessageKind::Local, &mut self.subscribers, |json| {
+                json.object(|json| BookRow::hidden_own(own).write_message(json, boundary));
+            });
+        }
         match self.topic {
             _ if !self.is_own_due => {}
             VenueTopic::Mirror | VenueTopic::Imbalance(_, Speed::AtOnce) => {}

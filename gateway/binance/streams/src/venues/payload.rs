@@ -75,6 +75,15 @@ impl<'a> BookRow<'a> {
         }
     }
 
+    pub(crate) fn hidden_own(own: &'a Instrument) -> BookRow<'a> {
+        BookRow {
+            state: FeedState::Down,
+            reason: "other venues have this symbol, and its prices here are not current".into(),
+            signals: None,
+            ..BookRow::own(own, &ObiDepths::default(), None, Stamp(0))
+        }
+    }
+
     /// The fields of a message of `<symbol>@obi`. A book that is not synced shows no numbers.
     pub(crate) fn write_message(&self, json: &mut Json, time: Stamp) {
         let [venue, market, symbol] = self.names;
