@@ -17,7 +17,7 @@ pub(super) fn instruments(flags: &MirrorFlags) -> Result<Vec<Instrument>> {
     }
     let options = mirroring::add_sources(&flags.mirror, &mut feed)?;
     let listings = mirroring::listings(&flags.mirror, &options)?.into_iter().map(|it| it.0);
-    instruments::define(&Vec::from_iter(listings), true, flags.futures)
+    instruments::define(&Vec::from_iter(listings), &flags.mirror, flags.futures)
 }
 
 /// The arguments with which a node starts.

@@ -18,9 +18,15 @@ use tracing::info;
 
 use super::venues::{Venues, is_symbol};
 
+/// The `VENUE:SYMBOL` of a `--mirror`, without its local name.
+pub(crate) fn source_of(flag: &str) -> &str {
+    flag.split_once('=').map_or(flag, |(source, _)| source)
+}
+
 /// Adds the sources to the feed, and returns the options for requests about them alone.
-pub(crate) fn add_sources(sources: &[String], settings: &mut FeedSettings) -> Result<FeedOptions> {
-    for source in sources {
+pub(crate) fn add_sources(flags: &[String], settings: &mut FeedSettings) -> Result<FeedOptions> {
+    let sources = Vec::from_iter(flags.iter().map(|flag| source_of(flag).to_owned()));
+    for source in &sources {
         let is_good = |(venue, symbol)| VENUE_NAMES.contains(&venue) && is_symbol(symbol);
         ensure!(
             source.split_once(':').is_some_and(is_good),
@@ -28,10 +34,10 @@ pub(crate) fn add_sources(sources: &[String], settings: &mut FeedSettings) -> Re
             VENUE_NAMES.join(", ")
         );
     }
-    settings.sources.extend_from_slice(sources);
+    settings.sources.extend_from_slice(&sources);
     let all = Venues::configured(settings);
     let mut options = all.options().context("[feed]")?;
-    let mirrored = Venues { symbols: sources.to_vec(), ..all };
+    let mirrored = Venues { symbols: sources, ..all };
     for (market, venue) in options.markets.iter_mut().zip(&mirrored.venues) {
         market.symbols = mirrored.symbols_of(venue);
     }

@@ -44,11 +44,14 @@ pub(crate) fn generated_funds(definition: &InstrumentDefinition) -> [Amount; 2] 
 
 /// Binance Spot's symbols keep their names, or else those of another venue with its API, as do symbols that occur only
 /// once in a recording. Others get their venue as a suffix. Contracts count apart from spot symbols.
+///
+/// `mirrors` has the values of `--mirror`, and is empty for a recording.
 pub(crate) fn define(
     listings: &[Listing],
-    is_live: bool,
+    mirrors: &[String],
     is_futures: bool,
 ) -> Result<Vec<Instrument>> {
+    let is_live = !mirrors.is_empty();
     let mut all = Vec::new();
     let kinds = match is_futures {
         true => contracts::choose(listings, is_live)?,
@@ -70,6 +73,7 @@ pub(crate) fn define(
         let Listing { venue, market, symbol, .. } = listing;
         let is_single = pairs.get(&(&listing.base, &listing.quote, is_contract)) == Some(&1);
         let suffix = match (venue.as_str(), market.as_str()) {
+            _ if has_plain_name(listing, mirrors)? => String::new(),
             (venue, "spot") if first_with_binances_api(listing) == Some(venue) => String::new(),
             _ if (!is_live || is_contract) && is_single => String::new(),
             ("binance", other) | (other, "spot") => format!("_{other}"),
@@ -90,6 +94,22 @@ pub(crate) fn define(
         all.push(Instrument { source: Source::Flag("mirror".to_owned()), ..defined });
     }
     Ok(all)
+}
+
+/// Whether a flag such as `--mirror bitget:BTCUSDT=BTCUSDT` asks for the name without a suffix.
+fn has_plain_name(listing: &Listing, mirrors: &[String]) -> Result<bool> {
+    let mut named = mirrors.iter().filter_map(|flag| flag.split_once('='));
+    let Some((source, name)) =
+        named.find(|(source, _)| source.eq_ignore_ascii_case(&listing.name()))
+    else {
+        return Ok(false);
+    };
+    let plain = definition(listing, "")?.symbol;
+    ensure!(
+        name.eq_ignore_ascii_case(plain.as_str()),
+        "a mirror's name must be that of its assets: write --mirror {source}={plain}"
+    );
+    Ok(true)
 }
 
 /// Binance's usual minimum of an order's value; 0 for a quote asset that it does not have.

@@ -35,7 +35,8 @@ pub struct Markets {
     /// network, and VENUE:SYMBOL names one book
     #[arg(long, value_name = "BOOK,…", value_delimiter = ',')]
     pub feed: Vec<String>,
-    /// Paper trade against a live order book, as in binance:BTCUSDT; may be repeated
+    /// Paper trade against a live order book, as in binance:BTCUSDT; may be repeated. bitget:BTCUSDT=BTCUSDT
+    /// leaves the venue out of the symbol's name
     #[arg(long, value_name = "VENUE:SYMBOL")]
     pub mirror: Vec<String>,
     /// Backtest against these recordings, or against `generated` prices; the exchange's clock follows the recorded time

@@ -12,6 +12,7 @@ use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Stamp};
 
 use crate::feed::generated::{FOLLOWED_PRICES, api_of};
+use crate::feed::mirroring::source_of;
 use crate::generated::plan::{ExistingModels, in_current_series};
 
 #[derive(Clone)]
@@ -32,7 +33,7 @@ impl GeneratedVenues {
         data: &Path,
     ) -> Option<GeneratedVenues> {
         let markets = books.filter_map(|book| {
-            let (venue, symbol) = book.split_once(':')?;
+            let (venue, symbol) = source_of(book).split_once(':')?;
             mock_venue::Market::new(api_of(venue)?, &symbol.to_uppercase())
         });
         let symbols = Vec::from_iter(markets.map(|market| market.definition));

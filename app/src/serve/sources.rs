@@ -151,7 +151,7 @@ impl Sources {
         };
         let mut defined = match generated_instruments {
             Some(generated) => generated,
-            None => instruments::define(&listings, is_live, markets.futures)?,
+            None => instruments::define(&listings, &markets.mirror, markets.futures)?,
         };
         for (instrument, listing) in defined.iter_mut().zip(&listings) {
             instruments::set_tick_of_time(&mut instrument.definition, listing, first_time);

@@ -50,6 +50,15 @@ pub struct Listing {
 }
 
 impl Listing {
+    /// As in `--mirror`, such as `binance-usdm:BTCUSDT`.
+    pub fn name(&self) -> String {
+        format!(
+            "{}:{}",
+            marketdata::venue_name(&self.venue, &self.market, &self.symbol),
+            self.symbol
+        )
+    }
+
     /// The venue's tick at a recorded time. Orders from before its last change may still trade between the ticks.
     pub fn tick_at(&self, time: Stamp) -> Price {
         let begun = &self.ticks[..self.ticks.partition_point(|(from, _)| *from <= time)];

@@ -154,6 +154,17 @@ impl Rate {
     }
 }
 
+/// The name of a venue and market as in `--mirror`, such as `binance` or `binance-usdm`.
+pub fn venue_name(venue: &str, market: &str, symbol: &str) -> String {
+    match (venue, market) {
+        (_, "spot") => venue.to_owned(),
+        ("bitget", "mix") if symbol.ends_with("USDT") => "bitget-usdt-futures".into(),
+        ("bitget", "mix") if symbol.ends_with("PERP") => "bitget-usdc-futures".into(),
+        ("bitget", "mix") => "bitget-coin-futures".into(),
+        _ => format!("{venue}-{market}"),
+    }
+}
+
 impl FeedSource {
     fn new(definition: &FeedSourceDefined) -> FeedSource {
         FeedSource {
@@ -178,15 +189,8 @@ impl FeedSource {
         self.definition.symbol.as_str()
     }
 
-    /// The name of its venue and market as in `--mirror`, such as `binance` or `binance-usdm`.
     pub fn venue_name(&self) -> String {
-        match (self.definition.venue.as_str(), self.definition.market.as_str()) {
-            (venue, "spot") => venue.to_owned(),
-            ("bitget", "mix") if self.symbol().ends_with("USDT") => "bitget-usdt-futures".into(),
-            ("bitget", "mix") if self.symbol().ends_with("PERP") => "bitget-usdc-futures".into(),
-            ("bitget", "mix") => "bitget-coin-futures".into(),
-            (venue, market) => format!("{venue}-{market}"),
-        }
+        venue_name(self.definition.venue.as_str(), self.definition.market.as_str(), self.symbol())
     }
 
     /// As in `binance-usdm:BTCUSDT`.

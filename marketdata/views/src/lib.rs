@@ -53,7 +53,9 @@ pub use contract::{
     Contract, ContractPast, FUNDINGS_MAX, Funding, PositionsSample, PriceCandles, PriceSeries,
 };
 pub use depth::{Depth, DepthDiff, Level};
-pub use feed::{FEED_LEVELS_MAX, FEED_SOURCES_MAX, FeedBook, FeedSource, FeedTotals, Feeds};
+pub use feed::{
+    FEED_LEVELS_MAX, FEED_SOURCES_MAX, FeedBook, FeedSource, FeedTotals, Feeds, venue_name,
+};
 pub use feed_updates::{FeedCursor, FeedUpdate, NO_FEED_WRITER};
 pub use interval::Interval;
 pub use market::{Instrument, Market};
