@@ -15,6 +15,7 @@ import { S, connect, forgetToken, health, isSafe, watch } from './net.js';
 import { siteNotice } from './standby.js';
 import './performance.js';
 import './price-move.js';
+import './price-source.js';
 import './recording.js';
 import { openRequests } from './requests.js';
 import { focusSearch } from './symbol-search.js';

@@ -60,6 +60,12 @@ const list = h(
 );
 fill($('performance'), list, note);
 
+/** @param {{ symbol: string, source: string }[]} traded */
+function priceSources(traded) {
+  const named = new Set(traded.map(({ symbol, source }) => `${symbol} ${source}`));
+  return named.size ? `Prices: ${[...named].join(', ')}.` : '';
+}
+
 /** @param {Record<string, any> | null} result @param {string} [error] */
 function show(result, error = '') {
   $('profit').hidden = !result;
@@ -72,7 +78,7 @@ function show(result, error = '') {
   const meaning = contract
     ? 'They cover all contracts of this futures wallet, at their mark prices.'
     : 'Holdings profit is what the balances would have made without any trade.';
-  set(note, result ? `Amounts are in ${result.quote}. ${meaning}` : error);
+  set(note, result ? `Amounts are in ${result.quote}. ${meaning} ${priceSources(result.symbols)}` : error);
   if (!result) return;
   const profit = Number(result.tradingProfit);
   const side = profit > 0 ? 'buy' : profit < 0 ? 'sell' : '';

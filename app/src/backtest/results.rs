@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result};
 use bus::EventReader;
 use feed::update::{Detail, Listing};
+use gateway_core::price_source;
 use pnl::text::rounded;
 use pnl::{Layout, Summary, WholeAccount, WholeTracker};
 use protocol::futures::LiquidationBegan;
@@ -103,9 +104,11 @@ impl Results {
         warnings: &mut Vec<String>,
     ) -> Result<Finished> {
         while self.poll()? {}
+        let sources = price_source::of_all(&exchange.gateway.views().views);
         let rejections = exchange.gateway.shared.console.rejections.lock();
         let account = self.account;
-        let whole = self.tracker.finish(rejected_orders(rejections.orders_of(account)))?;
+        let mut whole = self.tracker.finish(rejected_orders(rejections.orders_of(account)))?;
+        whole.summaries_mut().for_each(|summary| summary.set_sources(&sources));
         let summary = &whole.total.summary;
         let mut late = rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
         let all = [

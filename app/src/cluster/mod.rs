@@ -84,6 +84,8 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let mut bots =
         Bots::start(&config, contacts.ws(), &keys, args.seed, prices, bots::unwatched())?;
     let addresses: Vec<String> = nodes.all.iter().map(|it| it.port.address.to_string()).collect();
+    let mirrored_symbols =
+        Vec::from_iter(mirrored.iter().map(|mirror| mirror.definition.symbol.to_string()));
     config.venue.instruments.splice(0..0, mirrored);
     let (price, token) = (demo::reference_price(&config), nodes.venue.admin_token());
     let contracts = addresses.get(leader - 1).map(|it| listed_contracts(it)).unwrap_or_default();
@@ -100,7 +102,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     if let Some(first) = nodes.all.first() {
         banner!("{}", web_ui::link(first.port.address, &page_token));
     }
-    announce(&nodes, leader, &env, began.elapsed());
+    announce(&nodes, leader, &mirrored_symbols, &env, began.elapsed());
     let watched = monitor.run(&mut nodes, &mut bots, signals);
     bots.stop()?;
     nodes.stop()?;
@@ -191,7 +193,7 @@ fn prepare(
     Ok((Nodes::new(folder, (ports, feed, fix), venue, &settings, links, dialed)?, page_token))
 }
 
-fn announce(nodes: &Nodes, leader: usize, env: &Path, took: Duration) {
+fn announce(nodes: &Nodes, leader: usize, mirrored: &[String], env: &Path, took: Duration) {
     let count = nodes.all.len();
     banner!("outcry: {count} nodes serve one exchange, after {} ms", took.as_millis());
     for node in &nodes.all {
@@ -202,6 +204,10 @@ fn announce(nodes: &Nodes, leader: usize, env: &Path, took: Duration) {
     let folder = env.parent().unwrap_or(env).display();
     let victim = nodes.all.get(leader - 1).and_then(node::Node::id).unwrap_or_default();
     let other = if leader == 1 && count > 1 { 2 } else { 1 };
+    match mirrored {
+        [] => banner!("  prices    generated"),
+        _ => banner!("  prices    mirrored ({}); the others are generated", mirrored.join(", ")),
+    }
     banner!("  keys      set -a; . {}; set +a", shell_word(&env.to_string_lossy()));
     if let Some(notice) = crate::logging::SLOW_BUILD_NOTICE {
         banner!("  speed     {notice}");

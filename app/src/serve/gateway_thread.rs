@@ -267,6 +267,12 @@ impl GatewayThread {
             let sources = local.feed.sources.join(", ");
             banner!("  other venues   http://{address}/feed/v1/status follows {sources}");
         }
+        if let Some(gateway) = self.gateway.upgrade() {
+            let sources = gateway_core::price_source::of_all(&gateway.views().views);
+            if !sources.is_empty() {
+                banner!("  prices         {}", pnl::text::price_sources(sources.iter()));
+            }
+        }
         fix_ports::announce(&self.fix_addresses);
         if start.has_tls() {
             let only = local.tls.mode == tls::Mode::Only;

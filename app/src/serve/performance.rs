@@ -47,6 +47,7 @@ impl PerformanceReader {
         if let (None, 0, [wallet]) = (&query.quote, summary.fills, &summary.other_wallets[..]) {
             summary = self.summary(&query, wallet.clone())?;
         }
+        summary.set_sources(&query.sources);
         Ok(summary.to_json().to_string())
     }
 

@@ -352,6 +352,9 @@ impl fmt::Display for Outcome {
         self.first_warnings().try_for_each(|warning| writeln!(f, "Warning: {}", line(&warning)))?;
         writeln!(f, "Mode: {}, because {}", self.mode.as_str(), line(&self.mode_reason))?;
         writeln!(f, "Symbols: {}", line(&self.title()))?;
+        if self.summary.fills > 0 {
+            writeln!(f, "Prices: {}", line(&self.summary.price_sources()))?;
+        }
         self.summary.write(self.figures(), f)?;
         if self.main.is_some() {
             writeln!(f)?;

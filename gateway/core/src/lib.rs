@@ -17,6 +17,7 @@ pub mod json;
 pub mod latency;
 pub mod mirror;
 pub mod options;
+pub mod price_source;
 pub mod request_log;
 pub mod secret_filter;
 pub mod state;

@@ -58,6 +58,7 @@ impl Gauge {
         let metrics = Fidelity {
             symbol,
             source: format!("{}/{} {}", listing.venue, listing.market, listing.symbol),
+            name: listing.name(),
             book: match listing.detail {
                 Detail::Levels => "levels",
                 Detail::Orders => "orders",

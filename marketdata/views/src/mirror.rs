@@ -11,6 +11,8 @@ pub struct Fidelity {
     pub symbol: Symbol,
     /// `binance/spot BTCUSDT`.
     pub source: String,
+    /// The same as in `--mirror`: `binance:BTCUSDT`.
+    pub name: String,
     /// `levels`, `orders` or `synthetic`.
     pub book: &'static str,
     /// `None` while the mirror follows its source.
@@ -35,6 +37,11 @@ pub struct Fidelity {
 }
 
 impl Fidelity {
+    /// As in `--mirror`, such as `binance-usdm`.
+    pub fn venue(&self) -> &str {
+        self.name.split_once(':').unwrap_or_default().0
+    }
+
     /// Returns the share of the time in which both books were equal, in hundredths of a percent, rounded down.
     pub fn score(&self) -> Option<u128> {
         let equal = self.watched_ns.saturating_sub(self.own_ns + self.withdrawn_ns + self.lag_ns);

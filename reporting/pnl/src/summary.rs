@@ -1,6 +1,7 @@
 //! The figures of a [`Tracker`], and their JSON.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use protocol::futures::PositionSide;
 use protocol::{Amount, InstrumentId, MILLISECOND_NS, Price, Stamp};
@@ -77,6 +78,8 @@ pub struct Summary {
 pub struct SymbolSummary {
     pub instrument: InstrumentId,
     pub symbol: String,
+    /// The source of its prices, once [`Summary::set_sources`] has named it.
+    pub source: Option<String>,
     /// The quantity of the base asset that was bought and is still held. A short position is negative.
     pub position: Amount,
     pub entry_price: Option<Amount>,
@@ -175,6 +178,7 @@ impl Tracker {
         Some(SymbolSummary {
             instrument,
             symbol: symbol.clone(),
+            source: None,
             position: Amount(bought.quantity),
             entry_price: (has_value && bought.quantity > 0).then_some(entry_price),
             last_price: has_value.then(|| Amount(self.prices.value(*base, UNIT))),
@@ -197,6 +201,7 @@ impl Tracker {
         Some(SymbolSummary {
             instrument,
             symbol: self.prices.pairs.get(&instrument)?.symbol.clone(),
+            source: None,
             position: position.quantity,
             entry_price: (!position.is_flat()).then(|| position.entry_price()),
             last_price: mark.map(|it| Amount(it.0.into())),
@@ -237,6 +242,13 @@ fn mean_return(
 }
 
 impl Summary {
+    /// Takes the source of prices by symbol. The event log does not name the market that a mirror follows.
+    pub fn set_sources(&mut self, sources: &BTreeMap<String, String>) {
+        for traded in &mut self.symbols {
+            traded.source = sources.get(&traded.symbol).cloned();
+        }
+    }
+
     pub fn trading_profit(&self) -> Amount {
         self.profit - self.holdings_profit
     }
@@ -312,6 +324,7 @@ impl SymbolSummary {
     fn to_json(&self) -> Value {
         let mut json = json!({
             "symbol": self.symbol,
+            "source": self.source,
             "position": self.position.to_string(),
             "entryPrice": self.entry_price.map(|it| it.to_string()),
             "lastPrice": self.last_price.map(|it| it.to_string()),

@@ -1,5 +1,6 @@
 //! A summary and its numbers as text for people.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 
 use protocol::date::second_text;
@@ -48,7 +49,33 @@ pub fn time(stamp: Stamp) -> String {
     second_text(stamp.0 / SECOND_NS).replace('T', " ")
 }
 
+/// Groups symbols by the source of their prices, as in `generated (ETHUSDT, SOLUSDT); live from binance (BTCUSDT)`.
+pub fn price_sources<'a>(
+    sources_by_symbol: impl Iterator<Item = (&'a String, &'a String)>,
+) -> String {
+    let mut groups = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for (symbol, source) in sources_by_symbol {
+        groups.entry(source).or_default().insert(symbol);
+    }
+    let texts = groups.iter().map(|(source, symbols)| match symbols.len() {
+        ..=LINES_MAX => {
+            format!("{source} ({})", Vec::from_iter(symbols.iter().copied()).join(", "))
+        }
+        count => format!("{source} ({count} symbols)"),
+    });
+    Vec::from_iter(texts).join("; ")
+}
+
 impl Summary {
+    /// The sources of the traded symbols' prices; empty if none is known.
+    pub fn price_sources(&self) -> String {
+        price_sources(
+            self.symbols
+                .iter()
+                .filter_map(|traded| Some((&traded.symbol, traded.source.as_ref()?))),
+        )
+    }
+
     /// An amount in the quote asset: in cents, unless the account is so small that they would hide much.
     pub fn money(&self, amount: Amount) -> String {
         let is_small = self.start_value.max(self.end_value).0 < 1_000 * UNIT;

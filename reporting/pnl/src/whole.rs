@@ -46,6 +46,14 @@ pub struct WholeAccount {
     pub time_in_market: Option<Ratio>,
 }
 
+impl WholeAccount {
+    /// Those of the total and of all parts.
+    pub fn summaries_mut(&mut self) -> impl Iterator<Item = &mut Summary> {
+        let main = self.main.iter_mut().map(|main| &mut main.summary);
+        [&mut self.total.summary].into_iter().chain(main).chain(&mut self.parts)
+    }
+}
+
 struct Part {
     events: EventTracker,
     /// The spot asset in which it counts.

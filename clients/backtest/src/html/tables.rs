@@ -72,6 +72,7 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
     let price = |it: Option<Amount>| it.map_or("–".to_owned(), |it| summary.price(it));
     let mut columns = vec![
         "Symbol",
+        "Prices",
         ">Realized",
         ">Unrealized",
         ">Fees",
@@ -81,12 +82,13 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
         ">Last price",
     ];
     if summary.futures.is_some() {
-        columns.splice(5.., [">Position", ">Entry price", ">Mark price", ">Funding"]);
+        columns.splice(6.., [">Position", ">Entry price", ">Mark price", ">Funding"]);
     }
     table("Symbols", &columns, &summary.symbols, |it: &SymbolSummary| {
         let side = it.position_side.filter(|side| *side != PositionSide::Both);
         vec![
             side.map_or(it.symbol.clone(), |side| format!("{} {}", it.symbol, side.as_str())),
+            it.source.clone().unwrap_or_default(),
             signed(summary.money(it.realized)),
             signed(summary.money(it.unrealized)),
             summary.money(it.fees),

@@ -224,10 +224,18 @@ fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let depths = depths
         .map_err(|why| ApiError::new(-1130, format!("Invalid depth: {why}.")))?
         .unwrap_or_default();
-    let own = own.map(|it| BookRow::own(it, &depths, None, views.stamp));
     let others = sources.iter().map(|it| BookRow::of_update(&views.venues.current(it), &depths));
     Ok(Json::list(call.unit, |json| {
-        own.into_iter().chain(others).for_each(|row| json.object(|json| row.write_signals(json)));
+        if let Some(own) = own {
+            json.object(|json| {
+                BookRow::own(own, &depths, None, views.stamp).write_signals(json);
+                json.text_field(
+                    "source",
+                    &gateway_core::price_source::of(own, &views.host.fidelity(), views),
+                );
+            });
+        }
+        others.for_each(|row| json.object(|json| row.write_signals(json)));
     }))
 }
 

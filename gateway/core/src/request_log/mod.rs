@@ -6,6 +6,7 @@ mod fills;
 mod history;
 mod problems;
 mod small_orders;
+mod unmirrored;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -104,6 +105,8 @@ struct Entry {
 #[derive(Debug)]
 pub struct RequestLog {
     state: Mutex<State>,
+    /// The system time at which the log was created.
+    began: Stamp,
     is_recorded: bool,
 }
 
@@ -124,7 +127,10 @@ impl RequestLog {
         let problems = Problems::new(options.warns_of_problems);
         let state = Mutex::new(State { problems, ..State::default() });
         let is_recorded = options.time != Time::Machine;
-        options.logs_requests.then(|| Arc::new(RequestLog { state, is_recorded }))
+        let began = Stamp(
+            SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos() as u64,
+        );
+        options.logs_requests.then(|| Arc::new(RequestLog { state, began, is_recorded }))
     }
 
     /// Whether the requests of this key are left out.
@@ -241,6 +247,9 @@ impl RequestLog {
         problems.extend(
             state.knowledge.accounts().flat_map(|account| small_orders::of(account, views)),
         );
+        for account in state.knowledge.accounts().filter(|_| !self.is_recorded) {
+            problems.extend(unmirrored::of(account, self.began, views));
+        }
         // A bot that trades reloads the list from time to time.
         if state.unused_lists > 0 && !state.knowledge.has_orders() {
             problems.push(Problem { count: state.unused_lists, ..advice::of_unused_list() });

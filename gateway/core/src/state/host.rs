@@ -1,5 +1,6 @@
 //! The services of the process around the gateway, one trait per purpose. `app` implements them.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
@@ -153,6 +154,8 @@ pub struct PerformanceQuery {
     /// The wallet of each futures contract.
     pub wallets: Vec<AssetName>,
     pub rejected: Vec<RejectionCount>,
+    /// The source of each symbol's prices.
+    pub sources: BTreeMap<String, String>,
 }
 
 /// The times at which commands passed the node's stages.

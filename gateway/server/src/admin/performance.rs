@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
+use gateway_core::price_source;
 use gateway_core::state::host::PerformanceQuery;
 use tokio::sync::Mutex;
 
@@ -34,6 +35,7 @@ impl Admin<'_> {
             account: account.name.to_string(),
             quote: self.query_param("quote")?,
             pairs: pairs.collect(),
+            sources: price_source::of_all(views),
             wallets: views.market.contracts().map(|(it, _)| it.definition.quote).collect(),
             rejected: self.gateway.shared.console.rejections.lock().orders_of(account.id).to_vec(),
         })

@@ -55,6 +55,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "faults.js" SCRIPT,
     "faults-view.js" SCRIPT,
     "price-move.js" SCRIPT,
+    "price-source.js" SCRIPT,
     "requests.js" SCRIPT,
     "filters.js" SCRIPT,
     "futures.js" SCRIPT,

@@ -625,6 +625,7 @@
       required: [symbol, position, entryPrice, lastPrice, realized, unrealized, fees, fills]
       properties:
         symbol: { type: string }
+        source: { type: string, description: "The source of its prices, such as `generated` or `live from binance`" }
         positionSide: { type: string, enum: [BOTH, LONG, SHORT], description: Only on a contract }
         funding: { $ref: "#/components/schemas/Decimal" }
         position: { $ref: "#/components/schemas/Decimal" }

@@ -294,6 +294,7 @@
         ask: { oneOf: [{ $ref: "#/components/schemas/Level" }, { type: "null" }] }
         microprice: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
         ofiTotal: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
+        source: { type: string, description: "Only for the exchange's own book: the source of its prices, such as `generated`" }
     VenueBook:
       type: object
       required: [venue, market, symbol, state, reason, lastUpdateId, eventTime, receiveTime, bids, asks]
