@@ -31,6 +31,7 @@ const share = (it) => Math.abs(Number(it) * 100).toFixed(2) + ' %';
 /** The field, label and format of each figure. @type {[string, string, (value: any) => string][]} */
 const FIGURES = [
   ['tradingProfit', 'Trading profit', gain],
+  ['impact', 'Impact not charged', (range) => range.map(cost).join(' to ')],
   ['holdingsProfit', 'Holdings profit', gain],
   ['profit', 'Total profit', gain],
   ['realized', 'Realized', gain],
@@ -45,6 +46,7 @@ const FIGURES = [
   ['trades', 'Closed trades', grouped],
   ['winRate', 'Win rate', share],
   ['makerShare', 'Maker share', share],
+  ['maxVolumeShare', 'Share of volume', share],
   ['rejectedOrders', 'Rejected orders', grouped],
 ];
 
@@ -58,7 +60,8 @@ const list = h(
   { class: 'num' },
   FIGURES.map(([, label], index) => h('div', {}, h('dt', {}, label), values[index])),
 );
-fill($('performance'), list, note);
+const warnings = h('p', { class: 'hint', 'data-side': 'sell' });
+fill($('performance'), list, warnings, note);
 
 /** @param {{ symbol: string, source: string }[]} traded */
 function priceSources(traded) {
@@ -71,6 +74,9 @@ function show(result, error = '') {
   $('profit').hidden = !result;
   $('performance').hidden = !S.isOperator;
   const [figures, { contract }] = [{ ...result, ...result?.futures }, instrument()];
+  figures.impact = figures.impactLow && [figures.impactLow, figures.impactHigh];
+  set(warnings, figures.sizeWarnings?.join(' ') ?? '');
+  warnings.hidden = !warnings.textContent;
   FIGURES.forEach(([field, , format], index) => {
     set(values[index], figures[field] == null ? '\u2013' : format(figures[field]));
     list.children[index]?.toggleAttribute('hidden', (contract ? ONLY_SPOT : ONLY_FUTURES).includes(field));

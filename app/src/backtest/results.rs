@@ -1,13 +1,13 @@
 //! Follows the event log during a run, so that its figures are ready when it ends.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
 use bus::EventReader;
 use feed::update::{Detail, Listing};
 use gateway_core::price_source;
 use pnl::text::rounded;
-use pnl::{Layout, Summary, WholeAccount, WholeTracker};
+use pnl::{Layout, Ratio, Summary, WholeAccount, WholeTracker};
 use protocol::futures::LiquidationBegan;
 use protocol::mirror::ClockAction;
 use protocol::{AccountId, Event, InstrumentDefinition, MILLISECOND_NS, Stamp};
@@ -108,7 +108,11 @@ impl Results {
         let rejections = exchange.gateway.shared.console.rejections.lock();
         let account = self.account;
         let mut whole = self.tracker.finish(rejected_orders(rejections.orders_of(account)))?;
-        whole.summaries_mut().for_each(|summary| summary.set_sources(&sources));
+        let depths = known_depths(&whole.total.summary, exchange);
+        for summary in whole.summaries_mut() {
+            summary.set_sources(&sources);
+            summary.set_known_depths(&depths);
+        }
         let summary = &whole.total.summary;
         let mut late = rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
         let all = [
@@ -147,6 +151,26 @@ impl Results {
         warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
         Ok(Finished { whole, liquidations: self.liquidations, has_gaps: self.has_gaps })
     }
+}
+
+/// The recording is read again only for the symbols in which an order has had several prices.
+fn known_depths(summary: &Summary, exchange: &Handles) -> BTreeMap<String, [Option<Ratio>; 2]> {
+    let swept = summary
+        .symbols
+        .iter()
+        .filter(|traded| traded.size.is_some_and(|size| size.sweep_max != [Ratio(0); 2]));
+    let depths = swept.filter_map(|traded| {
+        let listing = exchange
+            .instruments
+            .iter()
+            .position(|instrument| instrument.symbol.as_str() == traded.symbol)?;
+        let sides = recordings::known_prices(&exchange.recording, listing);
+        Some((
+            traded.symbol.clone(),
+            sides.map(|side| side.and_then(|(best, worst)| Ratio::distance(best.0, worst.0))),
+        ))
+    });
+    depths.collect()
 }
 
 /// The spread and the depth of a synthetic book are assumptions, so a result that they decide is one too.

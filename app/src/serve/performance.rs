@@ -11,7 +11,7 @@ use gateway_core::state::host::PerformanceQuery;
 use gateway_core::state::rejections::RejectionCount;
 use node::offline::Folder;
 use node::venue::VenueState;
-use pnl::{EventTracker, RejectedOrders, Summary, Tracker, default_quote};
+use pnl::{EventTracker, Ratio, RejectedOrders, Summary, Tracker, default_quote};
 use store::reader::Cursor;
 
 use super::read_models::begins_at;
@@ -48,6 +48,10 @@ impl PerformanceReader {
             summary = self.summary(&query, wallet.clone())?;
         }
         summary.set_sources(&query.sources);
+        let depths = query.known_prices.into_iter().map(|(symbol, sides)| {
+            (symbol, sides.map(|side| side.and_then(|(best, worst)| Ratio::distance(best, worst))))
+        });
+        summary.set_known_depths(&depths.collect());
         Ok(summary.to_json().to_string())
     }
 
@@ -56,7 +60,9 @@ impl PerformanceReader {
         let mut accounts = self.accounts.lock().unwrap_or_else(PoisonError::into_inner);
         let known = accounts.iter().position(|it| it.key == key).and_then(|at| accounts.remove(at));
         // It cannot go on if retention has removed the events after its cursor.
-        let progress = known.and_then(|it| self.resume(it)).map_or_else(|| self.begin(key), Ok);
+        let progress = known
+            .and_then(|it| self.resume(it))
+            .map_or_else(|| self.begin(key, query.candle_ns), Ok);
         let mut progress = progress.map_err(|error| (500, format!("{error:#}")))?;
         let summary = progress.tracker.summary(rejected_orders(&query.rejected));
         let is_truncated = progress.is_truncated;
@@ -72,10 +78,10 @@ impl PerformanceReader {
     }
 
     /// Reads from the log's beginning, or from the oldest snapshot that the log still reaches.
-    fn begin(&self, key: (String, String)) -> Result<Progress> {
+    fn begin(&self, key: (String, String), candle_ns: u64) -> Result<Progress> {
         let folder = Folder::open(&self.data)?;
         let begins_at = begins_at(&folder)?;
-        let tracker = EventTracker::new(&key.0, Tracker::new(&key.1, None));
+        let tracker = EventTracker::new(&key.0, Tracker::new(&key.1, None).with_candles(candle_ns));
         let mut progress = Progress { key, tracker, is_truncated: false, cursor: None };
         if begins_at == 0 {
             return progress.read(EventReader::from_start(&self.readers)?);

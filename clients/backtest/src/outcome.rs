@@ -311,7 +311,7 @@ impl Outcome {
         let of_paths = self
             .revaluation(&self.summary)
             .and_then(|revaluation| revaluation.warning(&self.summary));
-        self.leading_warnings.iter().cloned().chain(of_paths)
+        self.leading_warnings.iter().cloned().chain(self.summary.size_warnings()).chain(of_paths)
     }
 
     pub(crate) fn all_warnings(&self) -> impl Iterator<Item = String> {

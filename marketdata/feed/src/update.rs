@@ -84,7 +84,8 @@ pub struct MarketUpdate {
     pub listing: usize,
     /// When it was received.
     pub time: Stamp,
-    /// The venue's id of the book update; 0 if it has none, or if the book is unchanged.
+    /// The venue's id of the book update; 0 if it has none, or if the book is unchanged. A recorded quote without an id
+    /// has its time in microseconds.
     pub update_id: u64,
     pub changes: Vec<Change>,
 }
@@ -92,6 +93,11 @@ pub struct MarketUpdate {
 impl MarketUpdate {
     pub fn gap(listing: usize, time: Stamp) -> MarketUpdate {
         MarketUpdate { listing, time, update_id: 0, changes: vec![Change::Gap] }
+    }
+
+    /// With [`Detail::Synthetic`]: whether the best bid and ask after it were recorded.
+    pub fn is_quote(&self) -> bool {
+        self.update_id != 0
     }
 
     pub fn is_gap(&self) -> bool {

@@ -6,8 +6,8 @@ use protocol::command::OrderRequest;
 use protocol::event::{BookChanged, OrderFilled};
 use protocol::futures::{AlgoChanged, AlgoKind, AlgoStatus, OrderSource};
 use protocol::{
-    AccountId, AlgoId, Amount, AssetId, Event, InstrumentId, LevelQuantity, OrderId, OrderStatus,
-    Price, RejectReason, Side, Stamp, TransferDirection,
+    AccountId, AlgoId, Amount, AssetId, CloseReason, Event, InstrumentId, LevelQuantity, OrderId,
+    OrderStatus, Price, RejectReason, Side, Stamp, TransferDirection,
 };
 
 use crate::source_changes::SourceChanges;
@@ -115,6 +115,12 @@ impl EventTracker {
                 for (stamp, trade) in it.each() {
                     self.tracker.advance(stamp);
                     self.set_price(trade.instrument, trade.price);
+                    self.tracker.sizes.add_trade(
+                        trade.instrument,
+                        self.tracker.now,
+                        trade.price,
+                        trade.quantity,
+                    );
                 }
             }
             Event::OrderFilled(it) => self.fill(it, stamp),
@@ -137,13 +143,21 @@ impl EventTracker {
             Event::OrderRefused(it) if is_own(it.account) && self.tracker.covers(it.instrument) => {
                 *self.rejected.entry(it.reason).or_default() += 1;
             }
-            Event::OrderClosed(it) if is_own(it.account) => self.close(it.order),
+            Event::OrderClosed(closed) if is_own(closed.account) => {
+                if closed.reason == CloseReason::NoLiquidity
+                    && !closed.cumulative_quantity.is_zero()
+                {
+                    self.tracker.sizes.count_exhausting_order(closed.instrument);
+                }
+                self.close(closed.order);
+            }
             _ => self.apply_futures(event),
         }
     }
 
     fn source_set(&mut self, instrument: InstrumentId) {
         let is_mirror = self.mirrors.contains_key(&instrument);
+        self.tracker.sizes.set_mirror(instrument, is_mirror);
         let has_price = self.tracker.last_price(instrument).is_some();
         // A futures wallet has no spot prices, but its marks may follow them.
         let matters = has_price || !self.tracker.covers(instrument) && self.tracker.has_positions();
@@ -242,6 +256,7 @@ impl EventTracker {
     /// An order meets the book, later than it was accepted.
     fn arrive(&mut self, order: OrderId, instrument: InstrumentId, is_triggered: bool) {
         if let Some(open) = self.orders.get_mut(&order) {
+            self.tracker.sizes.end_sweep(instrument);
             let stop_price = Some(open.stop_price).filter(|it| is_triggered && !it.is_zero());
             open.expected = stop_price.or(self.tracker.last_price(instrument));
         }
@@ -253,6 +268,7 @@ impl EventTracker {
         // fill comes first.
         if let Some(&mirror) = self.mirrors.get(&instrument).filter(|_| !is_maker) {
             if filled.account == mirror {
+                self.tracker.sizes.add_trade(instrument, self.tracker.now, price, quantity);
                 self.quoted.remove(&instrument);
             }
             if filled.account == mirror || self.tracker.last_price(instrument).is_none() {

@@ -20,6 +20,8 @@ mod ledger;
 mod math;
 mod periods;
 mod prices;
+mod size;
+mod size_warnings;
 mod source_changes;
 mod summary;
 #[cfg(test)]
@@ -37,6 +39,7 @@ pub use ledger::LEFTOVER_PARTS;
 pub use math::{Ratio, mul_div};
 pub use periods::{Period, Periods};
 pub use prices::default_quote;
+pub use size::Size;
 pub use summary::{RejectedOrders, Summary, SymbolSummary, TooLarge};
 pub use tracker::{Fill, Tracker};
 pub use waiting::Wait;

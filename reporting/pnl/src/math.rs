@@ -13,6 +13,11 @@ pub(crate) const UNIT: i128 = SCALE as i128;
 pub struct Ratio(pub i128);
 
 impl Ratio {
+    /// How far a price is from the first one, as a share of that.
+    pub fn distance(first: u64, other: u64) -> Option<Ratio> {
+        Ratio::of(first.abs_diff(other).into(), first.into())
+    }
+
     /// `None` unless `whole` is positive.
     pub fn of(part: i128, whole: i128) -> Option<Ratio> {
         (whole > 0).then(|| Ratio(mul_div(part, UNIT, whole)))

@@ -11,6 +11,7 @@ use crate::futures::{FuturesSummary, TrackedPosition};
 use crate::history::History;
 use crate::math::{Ratio, UNIT, mul_div};
 use crate::prices::Pair;
+use crate::size::Size;
 use crate::totals::Totals;
 use crate::tracker::Tracker;
 
@@ -80,6 +81,8 @@ pub struct SymbolSummary {
     pub symbol: String,
     /// The source of its prices, once [`Summary::set_sources`] has named it.
     pub source: Option<String>,
+    /// `None` unless it is a mirror.
+    pub size: Option<Size>,
     /// The quantity of the base asset that was bought and is still held. A short position is negative.
     pub position: Amount,
     pub entry_price: Option<Amount>,
@@ -179,6 +182,7 @@ impl Tracker {
             instrument,
             symbol: symbol.clone(),
             source: None,
+            size: self.sizes.size(instrument, self.now),
             position: Amount(bought.quantity),
             entry_price: (has_value && bought.quantity > 0).then_some(entry_price),
             last_price: has_value.then(|| Amount(self.prices.value(*base, UNIT))),
@@ -202,6 +206,7 @@ impl Tracker {
             instrument,
             symbol: self.prices.pairs.get(&instrument)?.symbol.clone(),
             source: None,
+            size: self.sizes.size(instrument, self.now),
             position: position.quantity,
             entry_price: (!position.is_flat()).then(|| position.entry_price()),
             last_price: mark.map(|it| Amount(it.0.into())),
@@ -307,6 +312,10 @@ impl Summary {
             "unpriced": self.unpriced,
             "symbols": Vec::from_iter(self.symbols.iter().map(SymbolSummary::to_json)),
         });
+        json["maxVolumeShare"] = json!(ratio(self.volume_share().map(|(share, _)| share)));
+        json["impactLow"] = json!(self.impact().map(|[low, _]| low.to_string()));
+        json["impactHigh"] = json!(self.impact().map(|[_, high]| high.to_string()));
+        json["sizeWarnings"] = json!(self.size_warnings());
         if let Some(it) = &self.futures {
             json["funding"] = it.funding.to_string().into();
             json["liquidations"] = it.liquidations.into();
@@ -333,6 +342,10 @@ impl SymbolSummary {
             "fees": self.fees.to_string(),
             "fills": self.fills,
         });
+        if let Some((share, hour)) = self.size.and_then(|size| size.share_max) {
+            json["maxVolumeShare"] = share.to_string().into();
+            json["maxVolumeShareTime"] = (hour.0 / MILLISECOND_NS).into();
+        }
         if let Some(side) = self.position_side {
             json["positionSide"] = side.as_str().into();
             json["funding"] = self.funding.to_string().into();

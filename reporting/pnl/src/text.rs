@@ -105,6 +105,7 @@ impl Summary {
             result.push(change("From holdings", self.holdings_profit));
             result.push(change("From trading", self.trading_profit()));
         }
+        result.extend(self.impact_figure());
         let benchmark = match &self.benchmark[..] {
             [] => String::new(),
             [one] => one.1.clone(),
@@ -124,8 +125,22 @@ impl Summary {
             ("Slippage", self.money(self.slippage), self.quote.clone() + &rate.unwrap_or_default()),
             plain("Rejected orders", grouped(self.rejected_orders())),
         ];
+        trading.extend(self.volume_share().map(|(share, symbol)| {
+            ("Share of volume", percent(Some(share)), format!("at most, in {symbol}"))
+        }));
         trading.extend(self.futures.map(|it| plain("Liquidations", grouped(it.liquidations))));
         [result, money, trading]
+    }
+
+    fn impact_figure(&self) -> Option<(&'static str, String, String)> {
+        self.symbols.iter().find(|traded| traded.size.is_some())?;
+        let (number, remark) = match self.impact() {
+            Some([low, high]) => {
+                (self.money(low), format!("to {} {}, estimated", self.money(high), self.quote))
+            }
+            None => ("–".to_owned(), "unknown: the market has no volume".to_owned()),
+        };
+        Some(("Impact not charged", number, remark))
     }
 
     /// What a reader must know about the figures.

@@ -11,6 +11,7 @@ use crate::history::{EquityPoint, FillRow, History, RoundTrip};
 use crate::ledger::{Holding, Lot};
 use crate::math::{LIMIT, mul_div};
 use crate::prices::{Pair, Prices};
+use crate::size::{SizeTracker, SizedFill};
 use crate::totals::Totals;
 use crate::waiting::Wait;
 
@@ -67,6 +68,7 @@ pub struct Tracker {
     /// The gains of what was withdrawn.
     pub(crate) realized_by_withdrawals: i128,
     pub(crate) growth: Growth,
+    pub(crate) sizes: SizeTracker,
     pub(crate) from: Option<Stamp>,
     pub(crate) now: Stamp,
     pub(crate) has_started: bool,
@@ -95,6 +97,7 @@ impl Tracker {
             transfers: 0,
             realized_by_withdrawals: 0,
             growth: Growth::NONE,
+            sizes: SizeTracker::default(),
             from: None,
             now: Stamp(0),
             has_started: false,
@@ -104,6 +107,12 @@ impl Tracker {
             contracts: BTreeMap::new(),
             wallet: None,
         }
+    }
+
+    /// Sets the length of the longest recorded candle.
+    pub fn with_candles(mut self, candle_ns: u64) -> Tracker {
+        self.sizes.candle_ns = candle_ns;
+        self
     }
 
     pub fn define_asset(&mut self, asset: AssetId, name: &str) {
@@ -125,6 +134,7 @@ impl Tracker {
         let history = self.history.as_ref().map(|it| History::new(it.interval_ns));
         let old = std::mem::replace(self, Tracker::new("", history));
         (self.prices, self.contracts, self.now) = (old.prices, old.contracts, old.now);
+        self.sizes = old.sizes.restarted();
         self.wallet = Some(Wallet { asset: wallet, ..Wallet::default() });
     }
 
@@ -164,6 +174,7 @@ impl Tracker {
         self.prices = old.prices;
         self.prices.pairs.values_mut().for_each(|pair| pair.first = pair.last);
         self.contracts = old.contracts;
+        self.sizes = old.sizes.restarted();
         self.now = old.now;
         self.from = Some(old.now);
         for (asset, holding) in old.holdings {
@@ -388,9 +399,12 @@ impl Tracker {
     }
 
     fn list(&mut self, fill: &Fill, totals: &Totals) {
-        let Some(history) = &mut self.history else { return };
         let Fill { time, instrument, order, side, is_maker, price, quantity, commission, .. } =
             *fill;
+        let Totals { turnover: value, slippage, .. } = *totals;
+        let sized = SizedFill { order, side, is_maker, price, quantity, value, slippage };
+        self.sizes.add_fill(instrument, self.now, &sized);
+        let Some(history) = &mut self.history else { return };
         history.add_fill(FillRow {
             time,
             instrument,

@@ -9,6 +9,7 @@ use crate::history::{EquityPoint, History};
 use crate::math::Ratio;
 use crate::periods::{Periods, Standing};
 use crate::prices::Prices;
+use crate::size::Size;
 use crate::summary::{RejectedOrders, Summary, SymbolSummary, TooLarge};
 use crate::totals::Totals;
 use crate::tracker::Tracker;
@@ -103,7 +104,8 @@ impl WholeTracker {
         let part = |&(quote, asset): &(&str, &str)| Part {
             events: EventTracker::new(
                 layout.account,
-                Tracker::new(quote, Some(History::new(layout.interval_ns))),
+                Tracker::new(quote, Some(History::new(layout.interval_ns)))
+                    .with_candles(layout.interval_ns),
             ),
             asset: asset.to_owned(),
             paid_in: 0,
@@ -334,6 +336,7 @@ fn add_part(total: &mut Summary, part: &Summary, conversion: Conversion<'_>) {
         unrealized: convert(symbol.unrealized),
         fees: convert(symbol.fees),
         funding: convert(symbol.funding),
+        size: symbol.size.map(|size| Size { impact: size.impact.map(convert), ..size }),
         ..symbol.clone()
     }));
 }

@@ -141,6 +141,10 @@ impl RunResult {
         self.0["hasImpossibleData"] == true
     }
 
+    fn is_too_large(&self) -> bool {
+        self.0["total"]["sizeWarnings"].as_array().is_some_and(|warnings| !warnings.is_empty())
+    }
+
     /// A figure of `total`, as in `/before/profit`, in units of 10^-8. An incomplete run has none.
     fn figure(&self, path: &str) -> Option<Amount> {
         let figure = self.0["total"].pointer(path).filter(|_| self.is_complete())?;

@@ -93,7 +93,7 @@ impl Comparison {
         html.extend(columns.iter().map(|name| format!("<th scope=\"col\" class=\"n\">{name}")));
         html += "</thead>\n";
         for (combination, cells) in self.ranked().iter().zip(&rows).take(ROWS_MAX) {
-            let class = if combination.has_impossible_data() { " class=\"doubtful\"" } else { "" };
+            let class = if combination.is_doubtful() { " class=\"doubtful\"" } else { "" };
             html +=
                 &format!("<tr{class}><th scope=\"row\">{}", escaped(&self.name_of(combination)));
             for (name, cell) in columns.iter().zip(&cells[skipped..]) {
@@ -115,6 +115,10 @@ impl Comparison {
             html += "<small class=\"doubtful\"><b>!</b> The bot traded on impossible data, which the warnings describe. \
                      Such a profit is probably not real, so its row comes last.</small>\n";
         }
+        if self.results.iter().any(|result| result.is_too_large()) {
+            html += "<small class=\"doubtful\"><b>!</b> In the rows marked TOO LARGE, the bot traded more than the market \
+                     would have taken at these prices. The warnings have the figures.</small>\n";
+        }
         let next_step = if self.is_divided() {
             "The rows are sorted by the profit before the test date, so the profit after it tests your choice."
         } else {
@@ -131,7 +135,7 @@ impl Comparison {
         let Some((last, others)) = self.runs.variables.split_last() else { return String::new() };
         let cell = |combination: &Combination<'_>| {
             let profit = combination.median(path);
-            let is_doubtful = combination.has_impossible_data();
+            let is_doubtful = combination.is_doubtful();
             Some(Cell {
                 value: profit.unwrap_or_default().0,
                 text: self.money(profit),

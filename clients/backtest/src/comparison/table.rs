@@ -71,6 +71,14 @@ impl Combination<'_> {
         self.results.iter().any(RunResult::has_impossible_data)
     }
 
+    fn is_too_large(&self) -> bool {
+        self.results.iter().any(RunResult::is_too_large)
+    }
+
+    pub(super) fn is_doubtful(&self) -> bool {
+        self.has_impossible_data() || self.is_too_large()
+    }
+
     /// That of the seed with the median profit.
     pub(super) fn equity_curve(&self) -> Option<&str> {
         let median = Some(self.median("/profit")?);
@@ -87,6 +95,7 @@ impl Combination<'_> {
             }
             Some(status) => status.to_owned(),
             None if self.has_impossible_data() => "IMPOSSIBLE DATA".to_owned(),
+            None if self.is_too_large() => "TOO LARGE".to_owned(),
             None if self.results.iter().any(|result| result.texts("warnings").next().is_some()) => {
                 "warning".to_owned()
             }
@@ -215,7 +224,8 @@ impl Comparison {
     pub fn csv_rows(&self) -> Vec<Vec<String>> {
         let names = self.runs.variables.iter().map(|variable| variable.name.as_str());
         let header = names.chain(["seed", "status", "warnings"]);
-        let header = header.chain(CSV_FIGURES.map(|(name, _)| name)).chain(["impossible_data"]);
+        let header =
+            header.chain(CSV_FIGURES.map(|(name, _)| name)).chain(["impossible_data", "too_large"]);
         let rows = self.results.iter().enumerate().map(|(run, result)| {
             let mut cells = Vec::from_iter(
                 self.runs.values(run).into_iter().map(|(_, value)| value.to_owned()),
@@ -230,6 +240,7 @@ impl Comparison {
                 CSV_FIGURES.map(|(_, path)| result.figure(path).map(plain).unwrap_or_default()),
             );
             cells.push(result.has_impossible_data().to_string());
+            cells.push(result.is_too_large().to_string());
             cells
         });
         [header.map(str::to_owned).collect()].into_iter().chain(rows).collect()

@@ -45,9 +45,18 @@ fn head(outcome: &Outcome) -> String {
         Some(_) => ["Funding", "Liquidations"],
         None => ["Trades", "Win rate"],
     };
-    let shown =
-        [&["Profit", "Return", "Buy and hold", "Maximum drawdown", "Revalued profit"][..], &last]
-            .concat();
+    let shown = [
+        &[
+            "Profit",
+            "Impact not charged",
+            "Return",
+            "Buy and hold",
+            "Maximum drawdown",
+            "Revalued profit",
+        ][..],
+        &last,
+    ]
+    .concat();
     let totals =
         figures.iter().filter(|it| shown.contains(&it.0)).map(|(label, number, remark)| {
             format!("<div><dt>{label}<dd>{number} <span>{}</span></div>", escaped(remark))

@@ -77,12 +77,13 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
         ">Unrealized",
         ">Fees",
         ">Fills",
+        ">Share of volume",
         ">Still held",
         ">Bought at",
         ">Last price",
     ];
     if summary.futures.is_some() {
-        columns.splice(6.., [">Position", ">Entry price", ">Mark price", ">Funding"]);
+        columns.splice(7.., [">Position", ">Entry price", ">Mark price", ">Funding"]);
     }
     table("Symbols", &columns, &summary.symbols, |it: &SymbolSummary| {
         let side = it.position_side.filter(|side| *side != PositionSide::Both);
@@ -93,6 +94,7 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
             signed(summary.money(it.unrealized)),
             summary.money(it.fees),
             grouped(it.fills),
+            pnl::text::percent(it.size.and_then(|size| size.share_max).map(|(share, _)| share)),
             exact(it.position),
             price(it.entry_price),
             price(it.last_price),

@@ -144,6 +144,9 @@ pub trait EventStore: Send + Sync {
     fn reports(&self) -> Vec<ReportState>;
 }
 
+/// For bids and asks: the best price, and the worst down to which no level is missing.
+pub type KnownPrices = [Option<(u64, u64)>; 2];
+
 /// A request for an account's profit and loss, with what only the gateway knows.
 #[derive(Debug, Clone)]
 pub struct PerformanceQuery {
@@ -156,6 +159,10 @@ pub struct PerformanceQuery {
     pub rejected: Vec<RejectionCount>,
     /// The source of each symbol's prices.
     pub sources: BTreeMap<String, String>,
+    /// By the symbol of each live mirror.
+    pub known_prices: BTreeMap<String, KnownPrices>,
+    /// The length of the longest recorded candle; 0 if there is none.
+    pub candle_ns: u64,
 }
 
 /// The times at which commands passed the node's stages.

@@ -1,10 +1,14 @@
 //! The profit and loss of an account. It is computed from the event log, on another thread.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::price_source;
-use gateway_core::state::host::PerformanceQuery;
+use gateway_core::state::Views;
+use gateway_core::state::host::{KnownPrices, PerformanceQuery};
+use marketdata::LevelBook;
+use protocol::Side;
 use tokio::sync::Mutex;
 
 use super::request::{Admin, AdminResult, find, rejection};
@@ -31,13 +35,31 @@ impl Admin<'_> {
         let pairs = views.market.instruments().map(|it| {
             (it.definition.base, it.definition.quote, views.controls.mirrors.contains_key(&it.id))
         });
+        let clock = views.host.mirrors.as_ref().and_then(|mirrors| mirrors.clock());
         Ok(PerformanceQuery {
             account: account.name.to_string(),
             quote: self.query_param("quote")?,
             pairs: pairs.collect(),
             sources: price_source::of_all(views),
+            known_prices: known_prices(views),
+            candle_ns: clock.map_or(0, |clock| clock.candle_ns),
             wallets: views.market.contracts().map(|(it, _)| it.definition.quote).collect(),
             rejected: self.gateway.shared.console.rejections.lock().orders_of(account.id).to_vec(),
         })
     }
+}
+
+fn known_prices(views: &Views) -> BTreeMap<String, KnownPrices> {
+    let known = views.host.fidelity().into_iter().filter_map(|mirror| {
+        let book = views
+            .venues
+            .feeds
+            .sources()
+            .find(|source| source.name() == mirror.name)?
+            .synced_book()?;
+        let sides =
+            [Side::Buy, Side::Sell].map(|side| Some((book.best(side)?.0, book.complete_to(side)?)));
+        Some((mirror.symbol.to_string(), sides))
+    });
+    known.collect()
 }

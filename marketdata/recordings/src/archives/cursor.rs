@@ -16,7 +16,7 @@ use crate::path::CandlePaths;
 pub(super) struct TimedEvent {
     pub(super) time: u64,
     pub(super) listing: usize,
-    /// The venue's id of a top-of-book update, or 0.
+    /// The id of a top-of-book update, and 0 for other events.
     pub(super) update_id: u64,
     pub(super) event: Event<u64>,
 }
@@ -87,7 +87,7 @@ impl Cursor {
             event @ Event::Top { .. } => self.ahead.push_back(TimedEvent {
                 time,
                 listing,
-                update_id: row.id.unwrap_or(0),
+                update_id: row.id.unwrap_or(time / 1_000),
                 event,
             }),
             event => self.ahead.push_back(timed((time, event))),

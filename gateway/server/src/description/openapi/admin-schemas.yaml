@@ -611,6 +611,10 @@
         makerShare: { $ref: "#/components/schemas/DecimalOrNull" }
         slippage: { $ref: "#/components/schemas/Decimal" }
         slippageRate: { $ref: "#/components/schemas/DecimalOrNull" }
+        maxVolumeShare: { $ref: "#/components/schemas/DecimalOrNull" }
+        impactLow: { $ref: "#/components/schemas/DecimalOrNull" }
+        impactHigh: { $ref: "#/components/schemas/DecimalOrNull" }
+        sizeWarnings: { type: array, items: { type: string } }
         rejectedOrders: { type: integer }
         rejections: { type: array, items: { $ref: "#/components/schemas/RejectedOrders" } }
         unpriced: { type: array, items: { type: string } }
@@ -635,6 +639,8 @@
         unrealized: { $ref: "#/components/schemas/Decimal" }
         fees: { $ref: "#/components/schemas/Decimal" }
         fills: { type: integer }
+        maxVolumeShare: { $ref: "#/components/schemas/Decimal" }
+        maxVolumeShareTime: { $ref: "#/components/schemas/Time" }
     RejectedOrders:
       type: object
       required: [code, reason, count]
