@@ -1,13 +1,11 @@
 //! The mapping from a table's columns to their meanings. It is found by the names in the header, or by the
 //! contents of the first row if there is no header. All kinds of table files share it.
 
+use super::book_table;
 use super::header::Header;
 use super::layout::{self, Column, Layout, Publisher, SIGNATURES, Signature};
-use super::number::{flag, is_number, price, rate};
+use super::number::{flag, is_number, is_zero, price, rate};
 use crate::date::{self, DateOrder, WrittenTime};
-
-/// The maximum number of levels per side in a row.
-const LEVELS_MAX: usize = 1_000;
 
 #[derive(Clone)]
 pub(super) struct Columns {
@@ -87,6 +85,9 @@ impl Columns {
                 _ => columns.set(column, Some(header.find(names)?)),
             }
         }
+        if signature.layout == Layout::BookSnapshots {
+            columns.find_levels(header)?;
+        }
         if signature.publisher == Publisher::Unknown {
             columns.find_time(header, row)?;
             columns.publisher = publisher(header);
@@ -100,14 +101,27 @@ impl Columns {
             columns.set(Column::Symbol, names.and_then(|it| header.find_all(it.1).find(is_filled)));
             columns.set(Column::Exchange, None);
         }
-        match signature.layout {
-            Layout::Candles => columns.find_volume(header, row),
-            Layout::BookSnapshots => {
-                columns.levels = Some(levels(header)).filter(|it| !it.is_empty())?
-            }
-            _ => {}
+        if signature.layout == Layout::Candles {
+            columns.find_volume(header, row);
         }
         Some(columns)
+    }
+
+    /// A table with one level has quotes.
+    fn find_levels(&mut self, header: &Header) -> Option<()> {
+        let levels = book_table::levels(&header.written).ok()?;
+        for (column, position) in [Column::Bid, Column::BidSize, Column::Ask, Column::AskSize]
+            .into_iter()
+            .zip(*levels.first()?)
+        {
+            self.set(column, Some(position));
+        }
+        if levels.len() == 1 {
+            self.layout = Layout::Quotes;
+        } else {
+            self.levels = levels;
+        }
+        Some(())
     }
 
     /// Of several columns with a time, one that needs no time zone is preferred.
@@ -187,16 +201,18 @@ fn index_columns(header: &Header, width: usize) -> impl Iterator<Item = usize> {
     (0..width).filter(move |at| header.written.get(*at).is_none_or(is_index)).chain([0, 1])
 }
 
-fn levels(header: &Header) -> Vec<[usize; 4]> {
-    let level = |level| {
-        let [bid, bids, ask, asks] = layout::level_names(level).map(|names| header.find(&names));
-        Some([bid?, bids?, ask?, asks?])
-    };
-    (0..LEVELS_MAX).map_while(level).collect()
-}
-
 /// Names the columns that a header lacks to be that of the table which it resembles most.
 fn incomplete(header: &Header, row: &[&[u8]]) -> Option<Incomplete> {
+    match book_table::levels(&header.written) {
+        Ok(levels) if levels.is_empty() => {}
+        Ok(_) => {
+            let message =
+                "the header has the levels of a book, but no column `time` or `timestamp`: add one"
+                    .to_owned();
+            return Some(Incomplete { message });
+        }
+        Err(message) => return Some(Incomplete { message }),
+    }
     let has_time =
         Columns::new(&layout::CANDLES, Vec::new(), true).find_time(header, row).is_some();
     let is_there =
@@ -285,6 +301,13 @@ fn plain_row(cells: &[&[u8]]) -> Option<(&'static Signature, Vec<usize>, Vec<Pla
         if are_numbers(1) && (cells.len() == 3 || is_one_of(cells, 3, &["b", "s", "buy", "sell"])) {
             return Some((&layout::TRADES, vec![0, 1, 2], side));
         }
+    }
+    // freqtrade stores a funding rate as the open of a candle that has no other prices.
+    if cells.len() == 6
+        && cells[2..].iter().all(|cell| is_zero(cell))
+        && rate(cells[1], false).is_ok_and(|rate| rate != 0)
+    {
+        return Some((&layout::FUNDING_RATES, vec![0, 1], Vec::new()));
     }
     let has_time_of_day = matches!(time, WrittenTime::Day(_)) && cells.get(1)?.contains(&b':');
     let at = 1 + usize::from(has_time_of_day);

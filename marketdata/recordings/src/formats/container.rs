@@ -98,7 +98,7 @@ impl Container {
             (None, Container::Json(_)) => Detection::Unknown,
             (None, _) => Detection::Rejected(
                 "it has no column `time`, `open`, `high`, `low`, `close` or `price`: name a table of \
-                 candles, trades or quotes"
+                 candles, trades, quotes or books"
                     .into(),
             ),
         }

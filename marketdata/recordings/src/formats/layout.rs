@@ -95,7 +95,7 @@ pub(super) const TIME: &str = "time|local_timestamp|ts_recv|ts_event|open_time|o
     open_time_ms|open_timestamp|time_open|start_time|time_period_start|window_start|timestamp|\
     timestamp_ms|timestamp_utc|unix|unix_timestamp|unix_time|epoch|created_time|transact_time|\
     trade_time|datetime|datetime_utc|time_utc|date_utc|gmt_time|local_time|date|trade_date|day|start|\
-    ts|dt|t|utc|funding_time|calc_time";
+    ts|dt|t|utc|funding_time|calc_time|receive_time|event_time|system_time";
 const SYMBOL: (Column, &str) = (Symbol, SYMBOL_COLUMNS);
 const TAKER_BUY_VOLUME: &str =
     "taker_buy_volume|taker_buy_base_asset_volume|taker_buy_base_volume|taker_buy_base";
@@ -214,10 +214,11 @@ pub(super) const CANDLES: Signature = Signature {
         SYMBOL,
     ],
 };
+/// Its levels are found by `book_table`.
 const BOOK_SNAPSHOTS: Signature = Signature {
     publisher: Publisher::Unknown,
     layout: Layout::BookSnapshots,
-    required: &[(Time, TIME), (Bid, "bids[1].price|bid_px_01"), (Ask, "asks[1].price|ask_px_01")],
+    required: &[(Time, TIME)],
     optional: TRADE_IN_BOOK,
 };
 pub(super) const QUOTES: Signature = Signature {
@@ -225,10 +226,10 @@ pub(super) const QUOTES: Signature = Signature {
     layout: Layout::Quotes,
     required: &[
         (Time, TIME),
-        (Bid, "bid_price|bid|best_bid_price|best_bid|bid_px_00|bids[0].price"),
-        (BidSize, "bid_size|bid_amount|bid_qty|best_bid_qty|bid_volume|bid_sz_00|bids[0].amount"),
-        (Ask, "ask_price|ask|best_ask_price|best_ask|ask_px_00|asks[0].price"),
-        (AskSize, "ask_size|ask_amount|ask_qty|best_ask_qty|ask_volume|ask_sz_00|asks[0].amount"),
+        (Bid, "bid_price|bid|best_bid_price|best_bid"),
+        (BidSize, "bid_size|bid_amount|bid_qty|best_bid_qty|bid_volume"),
+        (Ask, "ask_price|ask|best_ask_price|best_ask"),
+        (AskSize, "ask_size|ask_amount|ask_qty|best_ask_qty|ask_volume"),
     ],
     optional: TRADE_IN_BOOK,
 };
@@ -268,7 +269,7 @@ pub(super) const BINANCE_FUNDING_RATES: Signature = signature(
         (FundingRate, "last_funding_rate"),
     ],
 );
-const FUNDING_RATES: Signature = Signature {
+pub(super) const FUNDING_RATES: Signature = Signature {
     publisher: Publisher::Unknown,
     layout: Layout::FundingRates,
     required: &[(Time, TIME), (FundingRate, "funding_rate|last_funding_rate")],
@@ -292,17 +293,6 @@ pub(super) const SIGNATURES: [&Signature; 14] = [
     &TRADES,
     &FUNDING_RATES,
 ];
-
-/// The names of a level's bid, bid size, ask and ask size, as Tardis and as Databento write them.
-pub(super) fn level_names(level: usize) -> [String; 4] {
-    [
-        ("bid", "price", "px"),
-        ("bid", "amount", "sz"),
-        ("ask", "price", "px"),
-        ("ask", "amount", "sz"),
-    ]
-    .map(|(side, long, short)| format!("{side}s[{level}].{long}|{side}_{short}_{level:02}"))
-}
 
 /// The name of a kind of table, for messages.
 pub(super) fn title(publisher: Publisher, layout: Layout) -> &'static str {

@@ -4,6 +4,7 @@
 //! meaning of each column, `sample` infers how numbers and times are written, `table` parses the cells, and
 //! `events` converts a row to events.
 
+mod book_table;
 mod columns;
 mod container;
 mod delimited;
