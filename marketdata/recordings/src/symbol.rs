@@ -110,6 +110,9 @@ fn normalized(text: &str) -> String {
 pub(crate) fn assets(symbol: &str) -> (String, String) {
     let words: Vec<String> = symbol.split(['-', '_', '/', ':']).map(normalized).collect();
     let apart = match words.as_slice() {
+        [quote, base] if symbol.contains('-') && is_reversed(quote, base) => {
+            Some((base.clone(), quote.clone()))
+        }
         [base, quote, ..]
             if !base.is_empty()
                 && (is_quote(quote) || symbol.contains('/') && !quote.is_empty()) =>
@@ -122,6 +125,31 @@ pub(crate) fn assets(symbol: &str) -> (String, String) {
         let base =
             Some(normalized(symbol.trim_end_matches("-PERPETUAL"))).filter(|it| !it.is_empty());
         (base.unwrap_or_else(|| "BASE".to_owned()), "USD".to_owned())
+    })
+}
+
+/// Upbit and Bittrex write the quote asset first, as in `KRW-BTC`. This recognizes the pairs that no venue has the other way.
+fn is_reversed(first: &str, second: &str) -> bool {
+    match first {
+        "KRW" => !["USD", "EUR", "JPY"].contains(&second),
+        "USDT" | "USD" => ["BTC", "ETH", "BNB", "SOL", "XRP"].contains(&second),
+        "BTC" => ["ETH", "BNB", "SOL", "XRP"].contains(&second),
+        _ => false,
+    }
+}
+
+/// The pair in `KRW-BTC.csv`, with its base first.
+fn reversed_in_name(name: &str) -> Option<String> {
+    let mut words = name.split(|letter: char| !letter.is_alphanumeric() && letter != '-');
+    words.find_map(|word| {
+        let [quote, base, rest @ ..] = &Vec::from_iter(word.split('-'))[..] else { return None };
+        let is_asset = base.len() > 1
+            && base.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
+            && base.bytes().any(|byte| byte.is_ascii_uppercase())
+            && base.parse::<Interval>().is_err()
+            && !COMMON_WORDS.contains(base);
+        let is_last = rest.first().is_none_or(|next| !is_quote(next));
+        (is_asset && is_last && is_reversed(quote, base)).then(|| format!("{base}_{quote}"))
     })
 }
 
@@ -145,7 +173,7 @@ pub(crate) fn in_name(name: &str) -> Option<String> {
     let is_pair = |at: usize| words.get(at..).and_then(two_words);
     let in_words =
         || (0..words.len()).find_map(|at| is_pair(at).or_else(|| one_word(&words[at..])));
-    is_pair(0).or_else(|| of_binance(name)).or_else(in_words)
+    reversed_in_name(name).or_else(|| is_pair(0)).or_else(|| of_binance(name)).or_else(in_words)
 }
 
 /// Binance's public data begins with the symbol, whatever its quote asset is.
