@@ -31,7 +31,7 @@ pub struct Listing {
     /// The number of the venue's units in one of ours. It is a power of ten, and 1 unless prices have more
     /// than 8 decimal places or the quantities of a book are too large. Updates and the fields below use our units.
     pub multiplier: u64,
-    /// It divides all prices.
+    /// It divides all prices, except those of orders from before the venue's filters.
     pub tick: Price,
     /// The venue's tick from each time on, the first from time 0. Empty unless it was inferred from trades or candles.
     pub ticks: Vec<(Stamp, Price)>,

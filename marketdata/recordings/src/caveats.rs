@@ -1,4 +1,4 @@
-//! Warnings about prices that are generated, and about candles that cannot be played as they were recorded.
+//! Warnings about prices that are generated, and about filters and candles that cannot be played as they were recorded.
 
 use cli_support::escaped::Escaped;
 use feed::adapter::{GENERATED_A, GENERATED_B};
@@ -17,7 +17,20 @@ pub(crate) fn of(listings: &[Listing], updates: impl Iterator<Item = MarketUpdat
         ["generated", GENERATED_A, GENERATED_B].contains(&listing.venue.as_str())
     };
     let generated = listings.iter().any(is_generated).then_some(GENERATED.to_owned());
-    generated.into_iter().chain(of_candles(listings, updates)).collect()
+    // Only exchangeInfo gives a book of Binance a minimum value.
+    let has_lost_filters = |listing: &&Listing| {
+        listing.venue.starts_with("binance")
+            && listing.multiplier == 1
+            && !listing.notional_min.is_zero()
+            && listing.exchange_info.is_none()
+    };
+    let of_filters = listings.iter().find(has_lost_filters).map(|listing| {
+        format!(
+            "The filters in exchangeInfo do not fit the data of {}, so its tick and lot are inferred. Binance may reject orders that pass here.",
+            Escaped(&listing.symbol)
+        )
+    });
+    generated.into_iter().chain(of_filters).chain(of_candles(listings, updates)).collect()
 }
 
 fn of_candles(listings: &[Listing], updates: impl Iterator<Item = MarketUpdate>) -> Vec<String> {

@@ -39,11 +39,10 @@ pub(super) fn listings(paths: &[PathBuf], scan: &mut Scan) -> Result<Vec<Listing
             || anyhow!("{first}: holds no book; name the files with its snapshot and its updates");
         return Err(survey.damage.unwrap_or_else(no_book));
     }
-    let catalogs: Vec<Catalog> =
-        feeds.recordings.descriptions().filter_map(Catalog::read).chain(named).collect();
+    let recorded = Vec::from_iter(feeds.recordings.descriptions().filter_map(Catalog::read));
     let listed = survey.symbols.iter().filter(|(_, it)| it.has_book || it.is_too_fine);
     let listings = listed.map(|(name, numbers)| {
-        let listing = numbers.listing(name.each_ref().map(String::as_str), &catalogs);
+        let listing = numbers.listing(name.each_ref().map(String::as_str), &recorded, &named);
         listing.with_context(|| {
             format!(
                 "{first}: {}: prices and quantities together have more than 16 decimal places",
@@ -189,12 +188,17 @@ impl SymbolStats {
     }
 
     /// Returns the listing with the smallest multiplier that fits all quantities, if there is one.
-    fn listing(&self, name: [&str; 3], catalogs: &[Catalog]) -> Option<Listing> {
-        let described = catalogs.iter().find_map(|catalog| catalog.find(name).ok()?);
-        let mut description = described.unwrap_or_else(|| guessed(name, self));
-        // The metadata may be from another day, and orders outlive a change of the filters.
+    fn listing(&self, name: [&str; 3], recorded: &[Catalog], named: &[Catalog]) -> Option<Listing> {
+        let find =
+            |catalogs: &[Catalog]| catalogs.iter().find_map(|catalog| catalog.find(name).ok()?);
+        let described = find(recorded);
+        // Orders outlive a change of the filters, so filters that were recorded with the book hold, as in a live mirror.
+        // Those of another file may be from another day.
+        let is_current = described.is_some();
+        let mut description =
+            described.or_else(|| find(named)).unwrap_or_else(|| guessed(name, self));
         let finer = (divisor(self.tick, description.tick), divisor(self.lot, description.lot));
-        if finer != (description.tick, description.lot) {
+        if !is_current && finer != (description.tick, description.lot) {
             ((description.tick, description.lot), description.exchange_info) = (finer, None);
         }
         let has_room = |it: &Listing| {
