@@ -148,6 +148,11 @@ fn contents(named: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
     if !named.path.is_dir() {
         return contents_of_file(named, options);
     }
+    ensure!(
+        !["secret.key", "log"].iter().all(|name| named.path.join(name).exists()),
+        "{named} is the data folder of an exchange, and no recording. To backtest the market of a paper session, record \
+         it meanwhile, as with `outcry feed record --symbol binance:BTCUSDT --out session.gz`"
+    );
     let (mut all, mut progress) = (Vec::new(), Progress::new("opening", true));
     for path in in_folder(&named.path).with_context(|| format!("{named}: cannot read"))? {
         let within = path.strip_prefix(&named.path).unwrap_or(&path).to_string_lossy().into_owned();
