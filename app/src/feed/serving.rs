@@ -155,7 +155,9 @@ impl Listener for LogListener {
     }
 
     fn trade(&mut self, trade: &Trade) -> Result<(), Failure> {
-        Ok(self.mirrors.as_mut().map_or(Ok(()), |it| it.trade(trade))?)
+        self.mirrors.as_mut().map_or(Ok(()), |mirrors| mirrors.trade(trade))?;
+        self.log.append_trade(trade);
+        Ok(())
     }
 
     fn mark(&mut self, mark: &Mark) -> Result<(), Failure> {

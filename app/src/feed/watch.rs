@@ -160,6 +160,11 @@ impl Listener for WatchListener {
         Ok(())
     }
 
+    fn trade(&mut self, trade: &feed::adapter::Trade) -> Result<(), Failure> {
+        self.log.iter_mut().for_each(|log| log.append_trade(trade));
+        Ok(())
+    }
+
     fn note(&mut self, source: Option<u32>, note: &str) {
         let source = source.and_then(|it| self.feeds.source(it));
         if self.mode == OutputMode::Json {

@@ -185,6 +185,24 @@ record! {
     }
 }
 
+record! {
+    0x0409, length 69,
+    /// A trade of the venue. A checkpoint repeats the last one of each source.
+    pub struct FeedTraded {
+        pub source: u32,
+        /// It counts the source's trades in this log from 1, so that a reader knows how many it has missed.
+        pub number: u64,
+        /// The venue's id; 0 if it has none.
+        pub id: u64,
+        pub taker: Side,
+        /// Both in units of 10^-12.
+        pub price: u128,
+        pub quantity: u128,
+        pub event_ns: u64,
+        pub receive_ns: u64,
+    }
+}
+
 record_sum! {
     /// One record of the feed log.
     pub enum FeedEvent: FeedRecord, schemas FEED_SCHEMA {
@@ -197,6 +215,7 @@ record_sum! {
         FeedChannelChanged,
         FeedDepthChanged,
         FeedSourceRestored,
+        FeedTraded,
     }
 }
 

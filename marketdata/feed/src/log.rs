@@ -12,6 +12,7 @@
 //! checkpoint of the full state, so a reader that starts at the newest one has the same state as all others.
 //! Nothing waits for the disk: after a power cut the log may be lost, and the feed starts from scratch.
 
+use std::collections::BTreeMap;
 use std::collections::hash_map::RandomState;
 use std::hash::BuildHasher;
 use std::path::{Path, PathBuf};
@@ -19,7 +20,9 @@ use std::sync::Arc;
 
 use bus::FEED_FOLDER;
 use marketdata::Feeds;
-use protocol::feed::{FeedSourceDefined, FeedSourceRestored, FeedStatusChanged};
+use protocol::feed::{
+    FeedSourceDefined, FeedSourceRestored, FeedState, FeedStatusChanged, FeedTraded,
+};
 use protocol::record::encoded_length;
 use protocol::{FEED_SCHEMA, FeedEvent, Stamp};
 use store::frame::FRAME_HEADER_LENGTH;
@@ -28,6 +31,9 @@ use store::{
     CursorKind, Cursors, Disk, Error, FrameFlags, FrameKind, FrameMeta, LogKind, LogOptions,
     Runtime, Writer,
 };
+
+use crate::adapter::Trade;
+use crate::normalizer::SeenTrades;
 
 /// A frame is closed at this length, or at the maximum that a small segment allows.
 const FRAME_BYTES: usize = 64 << 10;
@@ -70,6 +76,8 @@ pub struct FeedLog {
     directory: PathBuf,
     options: FeedLogOptions,
     feeds: Feeds,
+    /// By source.
+    seen_trades: BTreeMap<u32, SeenTrades>,
     /// A frame is closed at this length.
     frame_bytes: usize,
     /// A buffer for one record.
@@ -120,6 +128,7 @@ impl FeedLog {
             directory,
             options: *options,
             feeds: Feeds::new(),
+            seen_trades: BTreeMap::new(),
             frame_bytes,
             record: Vec::with_capacity(RECORD_BYTES),
             count: 0,
@@ -165,7 +174,24 @@ impl FeedLog {
                     );
                 }
             }
+            FeedEvent::FeedTraded(trade) => {
+                let count =
+                    self.feeds.source(trade.source).map_or(0, |source| source.trade_count());
+                self.append_record(&FeedTraded { number: count + 1, ..*trade }.into());
+            }
+            FeedEvent::FeedStatusChanged(status) if status.state == FeedState::Connecting => {
+                // The server of the next connection may restart its trade ids.
+                self.seen_trades.remove(&status.source);
+                self.append_record(event);
+            }
             _ => self.append_record(event),
+        }
+    }
+
+    /// Adds a trade, unless it is a duplicate. Readers get it with the next update of its book.
+    pub fn append_trade(&mut self, trade: &Trade) {
+        if let Some(record) = self.seen_trades.entry(trade.source).or_default().record(trade) {
+            self.append(&record.into());
         }
     }
 

@@ -17,7 +17,7 @@ use crate::decimal::Decimal;
 use crate::multiplier;
 use crate::update::{Change, Listing, MARK_VALID_NS, MarketUpdate};
 use levels::Levels;
-use seen_trades::SeenTrades;
+pub use seen_trades::SeenTrades;
 
 /// Converts the sources that its listings name, and ignores the others.
 ///
@@ -144,6 +144,7 @@ impl Normalizer {
             FeedEvent::FeedCheckpointBegan(_)
             | FeedEvent::FeedChannelChanged(_)
             | FeedEvent::FeedDepthChanged(_)
+            | FeedEvent::FeedTraded(_)
             | FeedEvent::FeedSourceRestored(_) => {}
             FeedEvent::FeedSourceDefined(defined) => self.define(defined)?,
             FeedEvent::FeedStatusChanged(status) => self.apply_status(status)?,

@@ -5,7 +5,7 @@ use crate::signals::{BestLevels, LevelBook, ObiDepth, ObiDepths};
 use protocol::feed::{
     FEED_SCALE_MAX, FeedBookCommitted, FeedBookReset, FeedChannel, FeedChannelChanged,
     FeedCheckpointBegan, FeedDepthChanged, FeedLevel, FeedLevelChanged, FeedSourceDefined,
-    FeedSourceRestored, FeedStatusChanged,
+    FeedSourceRestored, FeedStatusChanged, FeedTraded,
 };
 use protocol::{FeedEvent, FeedState, MILLISECOND_NS, SECOND_NS, Side, Stamp};
 use std::collections::{BTreeMap, VecDeque};
@@ -15,6 +15,9 @@ pub const FEED_SOURCES_MAX: u32 = 1_024;
 
 /// The maximum number of levels per side of a source. Beyond it, those furthest from the best are dropped.
 pub const FEED_LEVELS_MAX: usize = 65_536;
+
+/// The most trades that a source keeps for the next update of its book.
+const TRADES_MAX: usize = 4_096;
 
 /// The approximate window over which message rates are measured.
 const RATE_WINDOW_NS: u64 = 10 * SECOND_NS;
@@ -37,6 +40,8 @@ pub struct FeedSource {
     channels: [Option<FeedChannelChanged>; FeedChannel::ALL.len()],
     rate: Rate,
     book: FeedBook,
+    /// The newest, by rising number.
+    trades: VecDeque<FeedTraded>,
     progress: Progress,
     totals: FeedTotals,
     /// As of the last complete message.
@@ -172,6 +177,7 @@ impl FeedSource {
             status: None,
             rate: Rate::default(),
             book: FeedBook::default(),
+            trades: VecDeque::new(),
             progress: Progress::Empty,
             channels: Default::default(),
             totals: FeedTotals::default(),
@@ -266,6 +272,25 @@ impl FeedSource {
         self.book().filter(|_| self.state() == FeedState::Synced)
     }
 
+    /// The number of trades since the feed started.
+    pub fn trade_count(&self) -> u64 {
+        self.trades.back().map_or(0, |trade| trade.number)
+    }
+
+    /// The trades after the first `count`, as far as they are kept.
+    pub fn trades_after(&self, count: u64) -> impl Iterator<Item = &FeedTraded> {
+        self.trades.range(self.trades.partition_point(|trade| trade.number <= count)..)
+    }
+
+    fn add_trade(&mut self, trade: &FeedTraded) {
+        // A checkpoint repeats a trade, and a restarted feed counts from 1.
+        while self.trades.pop_back_if(|last| last.number >= trade.number).is_some() {}
+        if self.trades.len() == TRADES_MAX {
+            self.trades.pop_front();
+        }
+        self.trades.push_back(*trade);
+    }
+
     fn redefine(&mut self, definition: &FeedSourceDefined) {
         let same_scales = self.definition.price_scale == definition.price_scale
             && self.definition.quantity_scale == definition.quantity_scale;
@@ -305,6 +330,9 @@ impl FeedSource {
     fn restore(&mut self, restored: &FeedSourceRestored) {
         let FeedSourceRestored { began_ns, sequence, order_flow, bid, ask, .. } = *restored;
         let [bid, ask] = [bid, ask].map(|it| Some(it).filter(|it| *it != FeedLevel::default()));
+        if began_ns != self.totals.began_ns {
+            self.trades.retain(|trade| trade.receive_ns >= began_ns);
+        }
         self.totals = FeedTotals { began_ns, sequence, order_flow };
         (self.best, self.is_restoring) = (BestLevels { bid, ask }, false);
     }
@@ -390,6 +418,11 @@ impl Feeds {
                     source.book.depth = Some(*changed);
                 }
             }
+            FeedEvent::FeedTraded(trade) => {
+                if let Some(source) = self.sources.get_mut(&trade.source) {
+                    source.add_trade(trade);
+                }
+            }
             FeedEvent::FeedSourceRestored(restored) => {
                 let Some(source) = self.sources.get_mut(&restored.source) else { return };
                 source.restore(restored);
@@ -441,7 +474,7 @@ impl Feeds {
     }
 
     /// Emits the full state as the records of a checkpoint. They do not depend on `stamp`: a reader that
-    /// applies them has the same state as this one, except for rates.
+    /// applies them has the same state as this one, except for rates and older trades.
     pub fn checkpoint(&self, mut emit: impl FnMut(FeedEvent)) {
         let sources = u32::try_from(self.sources.len()).unwrap_or(u32::MAX);
         emit(FeedCheckpointBegan { sources }.into());
@@ -463,6 +496,7 @@ impl Feeds {
                 let FeedBook { update, event_ns, receive_ns, .. } = kept.book;
                 emit(FeedBookCommitted { source, update, event_ns, receive_ns }.into());
             }
+            kept.trades.back().into_iter().for_each(|trade| emit((*trade).into()));
             emit(kept.totals_record().into());
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use protocol::FeedState;
-use protocol::feed::{FeedMarket, FeedSymbol, FeedVenue};
+use protocol::feed::{FeedMarket, FeedSymbol, FeedTraded, FeedVenue};
 
 use crate::feed::{FeedBook, FeedSource, FeedTotals};
 use crate::signals::{ObiDepths, Signals};
@@ -25,6 +25,20 @@ pub struct FeedUpdate<'a> {
     /// The number of updates since the reader's previous one that it did not get. After a restart of the feed, only
     /// those since the restart are known.
     pub missed: u64,
+    /// The number of the source's trades at the reader's previous update.
+    pub earlier_trades: u64,
+}
+
+/// What a reader gets with each update, besides the signals.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct UpdateDetails {
+    /// The number of the best levels of each side.
+    pub levels: u8,
+    pub has_trades: bool,
+}
+
+impl UpdateDetails {
+    pub const LEVELS_MAX: u8 = 100;
 }
 
 impl<'a> FeedUpdate<'a> {
@@ -36,7 +50,20 @@ impl<'a> FeedUpdate<'a> {
             status => (source.state(), status.map_or("", |it| it.reason.as_str())),
         };
         let book = source.book().filter(|_| state == FeedState::Synced);
-        FeedUpdate { source, state, reason, book, order_flow: None, missed: 0 }
+        FeedUpdate {
+            source,
+            state,
+            reason,
+            book,
+            order_flow: None,
+            missed: 0,
+            earlier_trades: source.trade_count(),
+        }
+    }
+
+    /// The venue's trades since the reader's previous update. A gap in their numbers shows that it has missed some.
+    pub fn trades(&self) -> impl Iterator<Item = &'a FeedTraded> + use<'a> {
+        self.source.trades_after(self.earlier_trades)
     }
 
     /// `None` unless the book is synced.
@@ -47,7 +74,14 @@ impl<'a> FeedUpdate<'a> {
 
 /// The last update that a reader got of each source.
 #[derive(Debug, Clone, Default)]
-pub struct FeedCursor(BTreeMap<(FeedVenue, FeedMarket, FeedSymbol), (FeedTotals, FeedState)>);
+pub struct FeedCursor(BTreeMap<(FeedVenue, FeedMarket, FeedSymbol), Delivered>);
+
+#[derive(Debug, Clone, Copy)]
+struct Delivered {
+    totals: FeedTotals,
+    state: FeedState,
+    trades: u64,
+}
 
 impl FeedCursor {
     /// Returns the current state of a source, unless the reader has it already.
@@ -60,10 +94,12 @@ impl FeedCursor {
         let key = (definition.venue, definition.market, definition.symbol);
         match self.0.get(&key) {
             None => {}
-            Some((before, _)) if before.began_ns != totals.began_ns => {
+            Some(before) if before.totals.began_ns != totals.began_ns => {
+                update.earlier_trades = 0;
                 update.missed = totals.sequence.saturating_sub(1);
             }
-            Some(&(before, state)) => {
+            Some(&Delivered { totals: before, state, trades }) => {
+                update.earlier_trades = trades;
                 let passed = totals.sequence.checked_sub(before.sequence)?;
                 if passed == 0 && state == update.state {
                     return None;
@@ -74,7 +110,7 @@ impl FeedCursor {
                     are_synced.then(|| totals.order_flow.wrapping_sub(before.order_flow));
             }
         }
-        self.0.insert(key, (totals, update.state));
+        self.0.insert(key, Delivered { totals, state: update.state, trades: source.trade_count() });
         Some(update)
     }
 }

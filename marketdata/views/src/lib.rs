@@ -56,7 +56,7 @@ pub use depth::{Depth, DepthDiff, Level};
 pub use feed::{
     FEED_LEVELS_MAX, FEED_SOURCES_MAX, FeedBook, FeedSource, FeedTotals, Feeds, venue_name,
 };
-pub use feed_updates::{FeedCursor, FeedUpdate, NO_FEED_WRITER};
+pub use feed_updates::{FeedCursor, FeedUpdate, NO_FEED_WRITER, UpdateDetails};
 pub use interval::Interval;
 pub use market::{Instrument, Market};
 pub use obi::{Imbalance, OBI_LEVELS, RATIO_DECIMALS, Ratio};

@@ -97,6 +97,13 @@ pub trait LevelBook {
         None
     }
 
+    /// The levels from the best price outwards, up to the first that may be missing.
+    fn known_levels(&self, side: Side) -> impl Iterator<Item = (u64, u128)> {
+        let end = self.complete_to(side);
+        self.price_levels(side)
+            .take_while(move |(price, _)| end.is_none_or(|end| !is_worse(side, *price, end)))
+    }
+
     fn best_levels(&self) -> BestLevels {
         let [bid, ask] = [Side::Buy, Side::Sell].map(|side| {
             self.price_levels(side).next().map(|(price, quantity)| FeedLevel { price, quantity })

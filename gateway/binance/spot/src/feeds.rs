@@ -94,7 +94,12 @@ impl<'a> SourceFilter<'a> {
             there => format!("Invalid venue or market; the symbol is at {there}."),
         };
         let error = ApiError::new(-1121, text);
+        let is_recorded =
+            views.host.mirrors.as_ref().is_some_and(|mirrors| mirrors.clock().is_some());
         match self.feed_advice() {
+            Some(_) if is_recorded => error.with_advice(
+                "the recording has no such book or quotes: GET /feed/v1/status lists those that it has",
+            ),
             Some(advice) => error.with_advice(&advice),
             None => error,
         }

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use protocol::feed::{FEED_SCALE_MAX, FeedTraded};
 use rustc_hash::FxHashSet;
 
 use crate::adapter::Trade;
@@ -11,7 +12,7 @@ use crate::adapter::Trade;
 const IDS_MAX: usize = 16_384;
 
 #[derive(Debug, Default)]
-pub(super) struct SeenTrades {
+pub struct SeenTrades {
     /// If two streams carry the same trades, only the one that delivered first is used.
     is_aggregate: Option<bool>,
     ids: FxHashSet<u64>,
@@ -19,6 +20,19 @@ pub(super) struct SeenTrades {
 }
 
 impl SeenTrades {
+    /// Returns the record of a new trade, which has no number yet.
+    pub fn record(&mut self, trade: &Trade) -> Option<FeedTraded> {
+        let Trade { source, id, taker, event_ns, receive_ns, scales, .. } = *trade;
+        let scaled = |units: u128, scale: u8| {
+            units.checked_mul(10_u128.pow(FEED_SCALE_MAX.checked_sub(scale)?.into()))
+        };
+        let price = scaled(trade.price.into(), scales.price)?;
+        let quantity = scaled(trade.quantity, scales.quantity)?;
+        let record =
+            FeedTraded { source, number: 0, id, taker, price, quantity, event_ns, receive_ns };
+        (quantity > 0 && self.is_first(trade)).then_some(record)
+    }
+
     /// Records a trade that is not emitted. It does not decide which stream is used.
     pub(super) fn skip(&mut self, trade: &Trade) {
         if self.is_aggregate.is_some() {
