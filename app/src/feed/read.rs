@@ -9,7 +9,7 @@ use binance_streams::venues::write_update;
 use clap::Args;
 use cli_support::Signals;
 use gateway_core::json::{Json, TimeUnit};
-use marketdata::ObiDepths;
+use marketdata::{ObiDepths, UpdateDetails};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
 #[derive(Debug, Args)]
@@ -23,6 +23,13 @@ pub struct Read {
     /// Depths of the imbalances: numbers of levels, or bands as in 10bps; default: 5,10,20
     #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
     depth: Option<ObiDepths>,
+    /// Add this many of the best levels of each side
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    #[arg(value_parser = clap::value_parser!(u8).range(..=i64::from(UpdateDetails::LEVELS_MAX)))]
+    levels: u8,
+    /// Add the venue's trades since the previous update
+    #[arg(long)]
+    trades: bool,
 }
 
 /// Prints until a stop signal, or until the output is closed.
@@ -32,11 +39,13 @@ pub fn read(args: &Read, signals: &Signals) -> Result<()> {
         feed.sources().try_for_each(|it| it.check_depths(depths)).map_err(|why| anyhow!(why))?;
     }
     let depths = args.depth.unwrap_or_default();
+    let details = UpdateDetails { levels: args.levels, has_trades: args.trades };
     while !signals.stop.load(Ordering::Acquire) && is_output_open() {
         let (mut lines, now) = (String::new(), feed.time());
         let has_more = feed.poll(|update| {
-            lines +=
-                &Json::of(TimeUnit::Microsecond, |json| write_update(json, &update, &depths, now));
+            lines += &Json::of(TimeUnit::Microsecond, |json| {
+                write_update(json, &update, &depths, details, now)
+            });
             lines.push('\n');
         })?;
         stdout().write_all(lines.as_bytes())?;

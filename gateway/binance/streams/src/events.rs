@@ -193,7 +193,7 @@ async fn join_cluster(
 
 fn check_depths(names: &[Name], venues: &Venues) -> Result<(), ApiError> {
     for name in names {
-        if let Some(Stream::Venues { symbol, topic: VenueTopic::Imbalance(depths, _) }) =
+        if let Some(Stream::Venues { symbol, topic: VenueTopic::Imbalance(depths, ..) }) =
             &name.stream
             && *depths != ObiDepths::default()
         {

@@ -6,7 +6,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use marketdata::{Interval, ObiDepths};
+use marketdata::{Interval, ObiDepths, UpdateDetails};
 use protocol::{MILLISECOND_NS, MINUTE_NS};
 
 /// Longer than any name with the longest symbol, and than the listen keys that old clients send.
@@ -349,7 +349,7 @@ impl fmt::Display for MarketTopic {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum VenueTopic {
     /// Order book imbalance, a message for each venue.
-    Imbalance(ObiDepths, Speed),
+    Imbalance(ObiDepths, Speed, UpdateDetails),
     /// One book over all venues.
     Consolidated,
     /// How closely our book follows the one that it mirrors.
@@ -362,14 +362,23 @@ impl VenueTopic {
             "consolidated" => Some(VenueTopic::Consolidated),
             "mirror" => Some(VenueTopic::Mirror),
             _ => {
-                let (depths, speed) = match text.split_once('@').unwrap_or((text, "100ms")) {
-                    (kind, "0ms") => (kind.strip_prefix("obi")?, Speed::AtOnce),
-                    (kind, "100ms") => (kind.strip_prefix("obi")?, Speed::Fast),
+                let mut parts = text.split('@').peekable();
+                let depths = parts.next()?.strip_prefix("obi")?;
+                let mut details = UpdateDetails::default();
+                if let Some(part) = parts.next_if(|part| part.starts_with("levels")) {
+                    let count = part.strip_prefix("levels")?.parse().ok();
+                    details.levels =
+                        count.filter(|count| (1..=UpdateDetails::LEVELS_MAX).contains(count))?;
+                }
+                details.has_trades = parts.next_if_eq(&"trades").is_some();
+                let speed = match (parts.next(), parts.next()) {
+                    (Some("0ms"), None) => Speed::AtOnce,
+                    (Some("100ms") | None, None) => Speed::Fast,
                     _ => return None,
                 };
                 let depths =
                     if depths.is_empty() { ObiDepths::default() } else { depths.parse().ok()? };
-                Some(VenueTopic::Imbalance(depths, speed))
+                Some(VenueTopic::Imbalance(depths, speed, details))
             }
         }
     }
@@ -378,13 +387,17 @@ impl VenueTopic {
 impl fmt::Display for VenueTopic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            VenueTopic::Imbalance(depths, speed) => {
+            VenueTopic::Imbalance(depths, speed, details) => {
                 let named = depths
                     .iter()
                     .filter(|_| *depths != ObiDepths::default())
                     .map(|it| it.to_string());
                 let speed = if *speed == Speed::AtOnce { speed.suffix() } else { "" };
-                write!(f, "obi{}{speed}", Vec::from_iter(named).join("_"))
+                write!(f, "obi{}", Vec::from_iter(named).join("_"))?;
+                if details.levels > 0 {
+                    write!(f, "@levels{}", details.levels)?;
+                }
+                write!(f, "{}{speed}", if details.has_trades { "@trades" } else { "" })
             }
             VenueTopic::Consolidated => f.write_str("consolidated"),
             VenueTopic::Mirror => f.write_str("mirror"),
@@ -507,8 +520,12 @@ mod tests {
         streams.extend(kinds.iter().map(|kind| Stream::Market(MarketTopic::Tickers(*kind))));
         streams.extend(
             [
-                VenueTopic::Imbalance(ObiDepths::default(), Speed::Fast),
-                VenueTopic::Imbalance("1,2.5bps".parse().unwrap(), Speed::AtOnce),
+                VenueTopic::Imbalance(ObiDepths::default(), Speed::Fast, UpdateDetails::default()),
+                VenueTopic::Imbalance(
+                    "1,2.5bps".parse().unwrap(),
+                    Speed::AtOnce,
+                    UpdateDetails { levels: 3, has_trades: true },
+                ),
                 VenueTopic::Consolidated,
             ]
             .map(|topic| Stream::Venues { symbol: "btcusdt".into(), topic }),
@@ -550,6 +567,7 @@ mod tests {
             "btcusdt@referencePrice@1000ms",
             "btcusdt@blockTrade",
             "btcusdt@obi@250ms",
+            "btcusdt@obi@levels101",
             "btcusdt@depth7",
             "btcusdt@depth@250ms",
             "btcusdt@kline_1H",

@@ -9,7 +9,7 @@ use gateway_core::mirror::write_fidelity;
 use gateway_core::state::venues::Venues;
 use marketdata::mirror::Fidelity;
 use marketdata::{
-    BestLevels, FeedCursor, FeedSource, FeedUpdate, Instrument, LevelBook, ObiDepths,
+    BestLevels, FeedCursor, FeedSource, FeedUpdate, Instrument, LevelBook, ObiDepths, UpdateDetails,
 };
 use protocol::{MILLISECOND_NS, Stamp};
 
@@ -27,6 +27,7 @@ pub(super) const INTERVAL_NS: u64 = 100 * MILLISECOND_NS;
 #[derive(Debug)]
 pub(super) struct VenueStream {
     pub(super) topic: VenueTopic,
+    details: UpdateDetails,
     /// In lower case.
     pub(super) symbol: Box<str>,
     pub(super) subscribers: Subscribers,
@@ -54,6 +55,11 @@ impl VenueStream {
     pub(super) fn new(symbol: &str, topic: VenueTopic) -> VenueStream {
         VenueStream {
             topic,
+            details: if let VenueTopic::Imbalance(.., details) = topic {
+                details
+            } else {
+                UpdateDetails::default()
+            },
             symbol: symbol.into(),
             subscribers: Subscribers::default(),
             is_own_due: true,
@@ -71,7 +77,7 @@ impl VenueStream {
 
     /// Returns its depths if it sends each update.
     pub(super) fn each_update(&self) -> Option<ObiDepths> {
-        if let VenueTopic::Imbalance(depths, Speed::AtOnce) = self.topic {
+        if let VenueTopic::Imbalance(depths, Speed::AtOnce, _) = self.topic {
             Some(depths)
         } else {
             None
@@ -103,7 +109,7 @@ impl VenueStream {
         self.are_all_due = false;
         self.hides_own = own.is_some_and(|own| venues.hides(own, &self.symbol));
         if let Some(own) = own.filter(|_| !self.hides_own) {
-            let row = BookRow::own(own, &depths, None, now);
+            let row = BookRow::own(own, &depths, None, now).with_own_levels(own, self.details);
             publisher.send_to(&self.subscribers, &new, MessageKind::Local, |json| {
                 row.write_message(json, now)
             });
@@ -115,7 +121,7 @@ impl VenueStream {
             if !self.send_update(source, venues.is_live(), now, publisher) {
                 let update = venues.current(source);
                 publisher.send_to(&self.subscribers, &new, self.kind_of(&update), |json| {
-                    venues::write_update(json, &update, &depths, now);
+                    venues::write_update(json, &update, &depths, self.details, now);
                 });
             }
         }
@@ -143,7 +149,7 @@ impl VenueStream {
         let Some(depths) = self.each_update() else { return false };
         let Some(update) = self.cursor.next(source, is_live) else { return false };
         publisher.publish_as(self.kind_of(&update), &mut self.subscribers, |json| {
-            json.object(|json| venues::write_update(json, &update, &depths, now));
+            json.object(|json| venues::write_update(json, &update, &depths, self.details, now));
         });
         true
     }
@@ -171,7 +177,8 @@ impl VenueStream {
         time: Stamp,
         publisher: &mut Publisher,
     ) {
-        let row = BookRow::own(own, depths, self.own_flow.replace(0), time);
+        let row = BookRow::own(own, depths, self.own_flow.replace(0), time)
+            .with_own_levels(own, self.details);
         (self.is_own_due, self.own_best) = (false, Some(own.depth.best_levels()));
         if self.hides_own {
             return;
@@ -199,9 +206,9 @@ impl VenueStream {
         }
         match self.topic {
             _ if !self.is_own_due => {}
-            VenueTopic::Mirror | VenueTopic::Imbalance(_, Speed::AtOnce) => {}
+            VenueTopic::Mirror | VenueTopic::Imbalance(_, Speed::AtOnce, _) => {}
             VenueTopic::Consolidated => self.consolidate(elapsed, Some(own), view, publisher),
-            VenueTopic::Imbalance(depths, _) => self.send_own(own, &depths, boundary, publisher),
+            VenueTopic::Imbalance(depths, ..) => self.send_own(own, &depths, boundary, publisher),
         }
     }
 
@@ -216,9 +223,9 @@ impl VenueStream {
         let Some(boundary) = elapsed.ends(INTERVAL_NS).last() else { return };
         let depths = match self.topic {
             _ if self.due.is_empty() && !self.are_all_due => return,
-            VenueTopic::Mirror | VenueTopic::Imbalance(_, Speed::AtOnce) => return,
+            VenueTopic::Mirror | VenueTopic::Imbalance(_, Speed::AtOnce, _) => return,
             VenueTopic::Consolidated => return self.consolidate(elapsed, own, view, publisher),
-            VenueTopic::Imbalance(depths, _) => depths,
+            VenueTopic::Imbalance(depths, ..) => depths,
         };
         let due = std::mem::take(&mut self.due);
         let are_all_due = std::mem::take(&mut self.are_all_due);
@@ -227,7 +234,7 @@ impl VenueStream {
         for source in view.venues.sources_of(&self.symbol).filter(is_due) {
             let unchanged = || FeedUpdate { order_flow: Some(0), ..view.venues.current(source) };
             let update = self.cursor.next(source, view.venues.is_live()).unwrap_or_else(unchanged);
-            let row = BookRow::of_update(&update, &depths);
+            let row = BookRow::of_update(&update, &depths).with_details(&update, self.details);
             publisher.publish_as(self.kind_of(&update), &mut self.subscribers, |json| {
                 json.object(|json| row.write_message(json, boundary));
             });

@@ -6,9 +6,9 @@ use std::borrow::Cow;
 use gateway_core::json::Json;
 use marketdata::{
     BestLevels, FeedTotals, FeedUpdate, Instrument, LevelBook, ObiDepth, ObiDepths, RATIO_DECIMALS,
-    SignalSample, Signals,
+    SignalSample, Signals, UpdateDetails,
 };
-use protocol::feed::{FeedChannelChanged, FeedLevel};
+use protocol::feed::{FeedChannelChanged, FeedLevel, FeedTraded};
 use protocol::{FeedState, Side, Stamp};
 
 pub const OWN_VENUE: &str = "outcry";
@@ -35,6 +35,10 @@ pub struct BookRow<'a> {
     order_flow: Option<i128>,
     /// `None` for our own.
     totals: Option<FeedTotals>,
+    /// The best bids and asks, if they were asked for.
+    levels: Option<[Vec<(u64, u128)>; 2]>,
+    /// The trades since the previous update and the number of all trades, if they were asked for.
+    trades: Option<(Vec<FeedTraded>, u64)>,
 }
 
 impl<'a> BookRow<'a> {
@@ -53,6 +57,8 @@ impl<'a> BookRow<'a> {
             signals,
             order_flow,
             totals: Some(source.totals()),
+            levels: None,
+            trades: None,
         }
     }
 
@@ -72,7 +78,24 @@ impl<'a> BookRow<'a> {
             order_flow: order_flow
                 .and_then(|it| it.checked_mul(10_i128.pow(RATIO_DECIMALS - u32::from(OWN_SCALE)))),
             totals: None,
+            levels: None,
+            trades: None,
         }
+    }
+
+    pub(crate) fn with_details(
+        self,
+        update: &FeedUpdate<'_>,
+        details: UpdateDetails,
+    ) -> BookRow<'a> {
+        let trades = details
+            .has_trades
+            .then(|| (update.trades().copied().collect(), update.source.trade_count()));
+        BookRow { levels: update.book.and_then(|book| best_levels(book, details)), trades, ..self }
+    }
+
+    pub(crate) fn with_own_levels(self, own: &Instrument, details: UpdateDetails) -> BookRow<'a> {
+        BookRow { levels: best_levels(&own.depth, details), ..self }
     }
 
     pub(crate) fn hidden_own(own: &'a Instrument) -> BookRow<'a> {
@@ -108,6 +131,26 @@ impl<'a> BookRow<'a> {
         if let Some(totals) = self.totals {
             json.text_field("F", &totals.began_ns.to_string());
             json.number_field("q", totals.sequence);
+        }
+        self.write_details(json);
+    }
+
+    fn write_details(&self, json: &mut Json) {
+        if let Some((sides, signals)) = self.levels.as_ref().zip(self.signals.as_ref()) {
+            let scales = (signals.price_scale, signals.quantity_scale);
+            for (name, levels) in ["bids", "asks"].into_iter().zip(sides) {
+                json.array_field(name, |json| {
+                    levels
+                        .iter()
+                        .for_each(|level| json.array(|json| write_level(json, *level, scales)))
+                });
+            }
+        }
+        if let Some((trades, count)) = &self.trades {
+            json.array_field("t", |json| {
+                trades.iter().for_each(|trade| json.object(|json| write_trade(json, trade)))
+            });
+            json.number_field("tq", *count);
         }
     }
 
@@ -183,9 +226,29 @@ impl<'a> BookRow<'a> {
 }
 
 /// Writes an update as the stream `<symbol>@obi@0ms` has it. `now` is the time of the feed.
-pub fn write_update(json: &mut Json, update: &FeedUpdate<'_>, depths: &ObiDepths, now: Stamp) {
+pub fn write_update(
+    json: &mut Json,
+    update: &FeedUpdate<'_>,
+    depths: &ObiDepths,
+    details: UpdateDetails,
+    now: Stamp,
+) {
     let time = update.book.map_or(now, |it| Stamp(it.receive_ns));
-    BookRow::of_update(update, depths).write_message(json, time);
+    BookRow::of_update(update, depths).with_details(update, details).write_message(json, time);
+}
+
+fn best_levels(book: &impl LevelBook, details: UpdateDetails) -> Option<[Vec<(u64, u128)>; 2]> {
+    let of_side = |side| book.known_levels(side).take(details.levels.into()).collect();
+    (details.levels > 0).then(|| [Side::Buy, Side::Sell].map(of_side))
+}
+
+fn write_trade(json: &mut Json, trade: &FeedTraded) {
+    json.number_field("t", trade.id);
+    json.scaled_field("p", trade.price, RATIO_DECIMALS as u8);
+    json.scaled_field("q", trade.quantity, RATIO_DECIMALS as u8);
+    json.word_field("S", trade.taker.as_str());
+    json.time_field("T", Stamp(trade.event_ns));
+    json.time_field("R", Stamp(trade.receive_ns));
 }
 
 pub fn write_sample(json: &mut Json, sample: &SignalSample) {

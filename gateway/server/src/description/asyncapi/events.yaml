@@ -298,6 +298,22 @@ components:
         f: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
         F: { type: string, description: Changes when the feed restarts }
         q: { type: integer, description: Counts the updates and changes of state }
+        bids: { type: array, items: { $ref: "#/components/schemas/Level" } }
+        asks: { type: array, items: { $ref: "#/components/schemas/Level" } }
+        t:
+          description: The venue's trades since the previous message; `S` is the taker's side
+          type: array
+          items:
+            type: object
+            required: [t, p, q, S, T, R]
+            properties:
+              t: { type: integer }
+              p: { $ref: "#/components/schemas/Decimal" }
+              q: { $ref: "#/components/schemas/Decimal" }
+              S: { enum: [BUY, SELL] }
+              T: { $ref: "#/components/schemas/Time" }
+              R: { $ref: "#/components/schemas/Time" }
+        tq: { type: integer, description: Counts the trades }
     Imbalance:
       description: "Of the best `n` levels or the band `w`: quantity of bids `B` and asks `A`, ratio `r`"
       type: object

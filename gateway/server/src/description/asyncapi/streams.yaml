@@ -73,7 +73,7 @@
         payload: { $ref: "#/components/schemas/OrdersEvent" }
       imbalance:
         summary: Order book imbalance of each venue
-        x-streams: ["<s>@obi", "<s>@obi@0ms", "<s>@obi1_50_2.5bps@0ms"]
+        x-streams: ["<s>@obi", "<s>@obi@0ms", "<s>@obi1_50_2.5bps@0ms", "<s>@obi@levels10@trades@0ms"]
         payload: { $ref: "#/components/schemas/ImbalanceEvent" }
       consolidated:
         summary: The consolidated book of all venues

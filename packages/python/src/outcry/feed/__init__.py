@@ -5,6 +5,6 @@ for update in feed.updates("binance:BTCUSDT", depth=10):
 """
 
 from outcry.feed.reader import Updates, updates
-from outcry.feed.update import FeedError, Update
+from outcry.feed.update import FeedError, Level, Trade, Update
 
-__all__ = ["FeedError", "Update", "Updates", "updates"]
+__all__ = ["FeedError", "Level", "Trade", "Update", "Updates", "updates"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import warnings
 from collections.abc import Mapping
 from http.client import HTTPException
 from typing import Any
@@ -28,7 +29,13 @@ class Lockstep:
             clock = cls(url, books)
         except (Refused, OSError, HTTPException):
             return None
-        return clock if clock._sequences() and not clock._state["running"] else None
+        if clock._state["running"]:
+            return None
+        if not clock._sequences():
+            recorded = ", ".join(book["name"] for book in clock._state.get("books", [])) or "none"
+            warnings.warn(f"only a recorded book moves the clock, and this market has {recorded}", stacklevel=3)
+            return None
+        return clock
 
     def _request(self, method: str, body: str | None = None) -> Any:
         headers = {"Authorization": "Bearer " + os.environ["ADMIN_TOKEN"]}

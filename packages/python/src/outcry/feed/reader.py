@@ -14,36 +14,44 @@ from concurrent.futures import Future
 from outcry.feed.lockstep import Lockstep
 from outcry.feed.server_events import RESET, UNREACHABLE, ServerEvents
 from outcry.feed.shared_memory import SharedMemory
-from outcry.feed.update import Book, Depth, FeedError, Update, venue_name
+from outcry.feed.update import Book, Depth, FeedError, Selection, Update, venue_name
 
 _DEFAULT_URL = "http://127.0.0.1:8080"
+_LEVELS_MAX = 100
 _ENDED = "the recording has ended"
 
 
 def updates(
     *sources: str,
     depth: Depth | Sequence[Depth] = 5,
+    levels: int = 0,
+    trades: bool = False,
     data: str | os.PathLike[str] | None = None,
     url: str | Sequence[str] | None = None,
     move_clock: bool = True,
 ) -> Updates:
     """Every update of these books, as in "binance:BTCUSDT", beginning with the current state of each.
 
+    Each update has the best `levels` of each side, and with `trades` the venue's trades since the previous one.
+
     With `data`, the exchange's data folder, it reads shared memory. Otherwise it reads `url`, by default BASE_HTTP;
     several are the nodes of a cluster. Under `outcry backtest`, both mean the backtest's own exchange.
 
     If the clock of a recorded market is paused, each step of the iteration moves it to the next update.
     """
+    if not 0 <= levels <= _LEVELS_MAX:
+        raise FeedError(f"levels={levels}: choose a number from 0 to {_LEVELS_MAX}")
     depths = [depth] if isinstance(depth, (int, float, str)) else list(depth)
     books = {name.lower(): _book(name, depths) for name in sources or [""]}
     if backtest := os.environ.get("BACKTEST_DATA"):
         data, url = data and backtest, None
     url = url or os.environ.get("BASE_HTTP", _DEFAULT_URL)
-    urls, named = [url] if isinstance(url, str) else url, ",".join(map(str, depths))
+    urls = [url] if isinstance(url, str) else url
+    selection = Selection(",".join(map(str, depths)), levels, trades)
     if data is None:
-        transport: SharedMemory | ServerEvents = ServerEvents(urls, list(books.values()), named)
+        transport: SharedMemory | ServerEvents = ServerEvents(urls, list(books.values()), selection)
     else:
-        transport = SharedMemory(os.fspath(data), sources, named)
+        transport = SharedMemory(os.fspath(data), sources, selection)
     return Updates(transport, books, Lockstep.find(urls[0], books) if move_clock else None)
 
 

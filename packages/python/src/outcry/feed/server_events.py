@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from urllib.parse import urlencode, urlsplit
 
-from outcry.feed.update import Book, FeedError, Message
+from outcry.feed.update import Book, FeedError, Message, Selection
 
 _INVALID_SYMBOL = -1121
 # The server sends something at least every 15 seconds.
@@ -25,7 +25,7 @@ UNREACHABLE: Message = {"e": "unreachable"}
 
 
 class ServerEvents:
-    def __init__(self, urls: Sequence[str], books: Sequence[Book], depths: str) -> None:
+    def __init__(self, urls: Sequence[str], books: Sequence[Book], selection: Selection) -> None:
         self._urls = urls
         self._socket: socket.socket | None = None
         self._closed = threading.Event()
@@ -33,11 +33,16 @@ class ServerEvents:
         venues = {book.venue for book in books}
         if {"outcry", "outcry-usdm"} <= venues:
             raise FeedError("outcry and outcry-usdm have separate streams: call updates() once for each")
-        streams = "/".join(f"{book.symbol.lower()}@obi{depths.replace(',', '_')}@0ms" for book in books)
+        if selection.has_trades and venues & {"outcry", "outcry-usdm"}:
+            raise FeedError("only the books of other venues have trades: read the stream <symbol>@aggTrade instead")
+        topic = "obi" + selection.depths.replace(",", "_")
+        topic += f"@levels{selection.levels}" if selection.levels else ""
+        topic += "@trades" if selection.has_trades else ""
+        streams = "/".join(f"{book.symbol.lower()}@{topic}@0ms" for book in books)
         prefix = "/market" if "outcry-usdm" in venues else ""
         self._path = f"{prefix}/stream/sse?{urlencode({'streams': streams, 'timeUnit': 'microsecond'})}"
         for book in books:
-            self._check(book, depths)
+            self._check(book, selection.depths)
 
     def _check(self, book: Book, depths: str) -> None:
         """A stream would accept any venue and symbol, and stay silent."""

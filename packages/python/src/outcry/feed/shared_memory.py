@@ -7,12 +7,15 @@ import subprocess
 from collections.abc import Iterator, Sequence
 
 import outcry
-from outcry.feed.update import FeedError, Message
+from outcry.feed.update import FeedError, Message, Selection
 
 
 class SharedMemory:
-    def __init__(self, data: str, sources: Sequence[str], depths: str) -> None:
-        command = [str(outcry.binary()), "feed", "read", f"--data={data}", f"--depth={depths}", "--", *sources]
+    def __init__(self, data: str, sources: Sequence[str], selection: Selection) -> None:
+        command = [str(outcry.binary()), "feed", "read", f"--data={data}", f"--depth={selection.depths}"]
+        command += [f"--levels={selection.levels}"] if selection.levels else []
+        command += ["--trades"] if selection.has_trades else []
+        command += ["--", *sources]
         # Ctrl-C is for the caller alone. The process ends by itself when its output is closed.
         self._process = subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True

@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
-from typing import Any, Union
+from typing import Any, NamedTuple, Union
 
 Depth = Union[int, str]
 """A number of levels, or a band around the mid price as in "10bps"."""
@@ -16,6 +16,29 @@ Message = Mapping[str, Any]
 
 class FeedError(Exception):
     """The feed cannot be read. The message names the cause and the next step."""
+
+
+class Level(NamedTuple):
+    price: Decimal
+    quantity: Decimal
+
+
+class Trade(NamedTuple):
+    price: Decimal
+    quantity: Decimal
+    side: str
+    """The taker's side: "BUY" or "SELL"."""
+    id: int | None
+    event_time: float | None
+    receive_time: float
+
+
+class Selection(NamedTuple):
+    """What a reader asks for with each update."""
+
+    depths: str
+    levels: int
+    has_trades: bool
 
 
 @dataclass(frozen=True)
@@ -46,6 +69,13 @@ class Update:
     receive_time: float | None = None
     wait_ms: float = 0
     """How much longer than the quickest update this one has waited for the reader."""
+    bids: tuple[Level, ...] = ()
+    """The best levels, as many as `levels` asks for and the book has."""
+    asks: tuple[Level, ...] = ()
+    trades: tuple[Trade, ...] = ()
+    """With `trades=True`, the venue's trades since the previous update, the oldest first."""
+    missed_trades: int = 0
+    """How many more trades there were, which the reader did not get, as far as that is known."""
 
 
 def venue_name(message: Message) -> str:
@@ -66,6 +96,7 @@ class Book:
         self.sequence = 0
         self.has_gap = False
         self._feed_id: str | None = None
+        self._trade_count = 0
         self._shortest_wait_ms = math.inf
 
     def unreachable(self, reason: str) -> Update:
@@ -79,8 +110,13 @@ class Book:
         if self.last is not None:
             has_restarted = feed_id != self._feed_id and not is_resumed
             self.has_gap |= missed > 0 or has_restarted or (self.last.state == "synced" != state)
-        self.sequence, self._feed_id = sequence, feed_id
         values = self._values(message, is_in_lockstep) if "u" in message else {}
+        if "t" in message:
+            values["trades"] = tuple(map(_trade, message["t"]))
+            if feed_id == self._feed_id:
+                values["missed_trades"] = max(message["tq"] - self._trade_count - len(message["t"]), 0)
+            self._trade_count = message["tq"]
+        self.sequence, self._feed_id = sequence, feed_id
         self.last = Update(self.venue, message["s"], state, message.get("rs", ""), missed, **values)
         return self.last
 
@@ -96,6 +132,8 @@ class Book:
             "bid_quantity": _decimal(bid[1]),
             "ask": _decimal(ask[0]),
             "ask_quantity": _decimal(ask[1]),
+            "bids": _levels(message.get("bids", ())),
+            "asks": _levels(message.get("asks", ())),
             "obi": ratios[0],
             "imbalances": {depth: ratios[at] for at, depth in enumerate(self._depths)},
             "microprice": _decimal(message["p"]),
@@ -105,6 +143,15 @@ class Book:
             "receive_time": message["R"] / 1000,
             "wait_ms": wait_ms - self._shortest_wait_ms,
         }
+
+
+def _levels(pairs: Sequence[Sequence[str]]) -> tuple[Level, ...]:
+    return tuple(Level(Decimal(price), Decimal(quantity)) for price, quantity in pairs)
+
+
+def _trade(fields: Message) -> Trade:
+    times = fields["T"] / 1000 or None, fields["R"] / 1000
+    return Trade(Decimal(fields["p"]), Decimal(fields["q"]), fields["S"], fields["t"] or None, *times)
 
 
 def _decimal(text: str | None) -> Decimal | None:
