@@ -1,5 +1,6 @@
 //! `outcry feed …`: books of other venues, live and from recordings.
 
+mod export;
 pub(crate) mod generated;
 pub(crate) mod history;
 pub(crate) mod known_sources;

@@ -1,39 +1,23 @@
-//! `outcry feed replay`, which can write the signals of each update to a file.
+//! `outcry feed replay`, which can write the signals of any recorded book to a file.
 
-use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use cli_support::Signals;
 use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
-use cli_support::progress::Progress;
-use history::Value;
-use history::read::export::{Format, Schema, Sink, escape_formula};
-use history::tables::Kind;
-use marketdata::{
-    FEED_SOURCES_MAX, FeedCursor, FeedUpdate, Feeds, ObiDepths, Signals as BookSignals,
-};
-use protocol::feed::FEED_SCALE_MAX;
-use protocol::{FeedEvent, FeedState, Stamp};
+use cli_support::escaped::Escaped;
+use feed::update::Detail;
+use mirror::{RecordedSource, has_recorded_book};
+use recordings::Recording;
 use recordings::captures::feeds;
 
-const COLUMNS: [(&str, Kind); 12] = [
-    ("receive_time", Kind::Time),
-    ("venue", Kind::Text),
-    ("symbol", Kind::Text),
-    ("state", Kind::Text),
-    ("event_time", Kind::Time),
-    ("update_id", Kind::Integer),
-    ("bid", Kind::Amount),
-    ("bid_quantity", Kind::Amount),
-    ("ask", Kind::Amount),
-    ("ask_quantity", Kind::Amount),
-    ("microprice", Kind::Amount),
-    ("ofi", Kind::Amount),
-];
+use super::export::{Export, RowOptions, Table, format_of};
+
+const NO_BOOK: &str =
+    "the files have neither an order book nor quotes: record a book with `outcry feed record`";
 
 #[derive(Debug, Args)]
 #[group(skip)]
@@ -43,10 +27,20 @@ pub struct Replay {
     /// Write a row with the best prices and the signals of each update to this .csv or .parquet file
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Depths of the imbalances in that file: numbers of levels, or bands as in 10bps
-    #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
-    #[arg(default_value = "5,10,20", requires = "out")]
-    depth: ObiDepths,
+    #[command(flatten)]
+    rows: RowOptions,
+    /// Also write the venue's trades, to this .csv or .parquet file
+    #[arg(long, value_name = "FILE", requires = "out")]
+    trades: Option<PathBuf>,
+    /// Symbols to read from the files. A single one also names files that have none
+    #[arg(long, alias = "symbol", value_delimiter = ',', requires = "out", conflicts_with_all = ["expect", "market"])]
+    symbols: Vec<String>,
+    /// Time zone of times that have none, as in America/New_York or +03:00; default: UTC
+    #[arg(long, value_name = "ZONE", allow_hyphen_values = true, requires = "out")]
+    timezone: Option<recordings::Zone>,
+    /// Whether a date such as 01/02/2024 has the day or the month first; default: inferred from the files
+    #[arg(long, value_name = "dmy|mdy", requires = "out")]
+    date_order: Option<recordings::DateOrder>,
 }
 
 /// Returns `Ok(false)` if something is not as expected.
@@ -54,138 +48,121 @@ pub fn replay(args: &Replay, signals: &Signals, out: &mut dyn Write) -> Result<b
     let Some(path) = &args.out else {
         return feeds::replay(&args.recordings, &mut |_, _| Ok(()), signals, out);
     };
-    let format = format_of(path)?;
-    let is_input =
-        |it: &PathBuf| it.canonicalize().is_ok_and(|it| Some(it) == path.canonicalize().ok());
+    let paths = || args.out.iter().chain(&args.trades);
+    paths().try_for_each(|path| args.check_output(path))?;
+    let trades_path = args.trades.as_ref().map(std::path::absolute).transpose()?;
     ensure!(
-        !args.recordings.files.iter().any(is_input),
-        "--out {} is a recording: choose another name",
-        path.display()
+        trades_path != Some(std::path::absolute(path)?),
+        "--out and --trades name one file: choose two names"
     );
-    let of_depth = |depth| ["bids", "asks", "obi"].map(|it| format!("{it}_{depth}"));
-    let names = Vec::from_iter(args.depth.iter().flat_map(of_depth));
-    let columns = COLUMNS.into_iter().chain(names.iter().map(|it| (it.as_str(), Kind::Amount)));
-    let columns = Vec::from_iter(columns.map(|(name, kind)| (name, kind, true)));
-    let schema = Schema { name: "updates", columns, decimals: FEED_SCALE_MAX.into() };
     let written = write_atomically(path, DEFAULT_MODE, |file| {
-        let mut rows = RowWriter {
-            sink: format.begin(&schema, file.try_clone()?)?,
-            depths: args.depth,
-            ids: BTreeMap::new(),
-            feeds: Feeds::new(),
-            cursors: BTreeMap::new(),
-            count: 0,
-            progress: Progress::always("replay"),
+        let books = Table::of_books(path, file, &args.rows)?;
+        let Some(path) = &args.trades else {
+            return args.export(Export::new(books, None, args.rows), signals, out);
         };
-        let is_expected =
-            feeds::replay(&args.recordings, &mut |it, now| rows.apply(it, now), signals, out)?;
-        rows.progress.end();
-        ensure!(!signals.stop.load(Ordering::Acquire), "the replay was stopped");
-        ensure!(
-            rows.count > 0,
-            "no book has a snapshot: add the file with the recording's REST responses"
-        );
-        rows.sink.end()?;
-        Ok((is_expected, rows.count))
+        let written = write_atomically(path, DEFAULT_MODE, |file| {
+            args.export(
+                Export::new(books, Some(Table::of_trades(path, file)?), args.rows),
+                signals,
+                out,
+            )
+        });
+        written.with_context(|| format!("nor is {}", path.display()))
     });
-    let (is_expected, count) =
+    let (is_expected, counts) =
         written.with_context(|| format!("{} is not written", path.display()))?;
-    writeln!(out, "{count} rows are in {}", path.display())?;
+    for (path, count) in paths().zip(counts) {
+        writeln!(out, "{count} rows are in {}", path.display())?;
+    }
     Ok(is_expected)
 }
 
-fn format_of(path: &Path) -> Result<Format> {
-    match path.extension().unwrap_or_default().to_ascii_lowercase().to_str() {
-        Some("csv") => Ok(Format::Csv),
-        Some("parquet") => Ok(Format::Parquet),
-        _ => bail!("--out {}: the name must end in .csv or .parquet", path.display()),
-    }
-}
-
-struct RowWriter {
-    sink: Box<dyn Sink>,
-    depths: ObiDepths,
-    /// The ids in `feeds` of the recording's sources, whose own ids are far apart.
-    ids: BTreeMap<u32, u32>,
-    feeds: Feeds,
-    /// For each source that has been synced.
-    cursors: BTreeMap<u32, FeedCursor>,
-    count: u64,
-    progress: Progress,
-}
-
-impl RowWriter {
-    fn apply(&mut self, event: &FeedEvent, now: u64) -> Result<()> {
-        let (mut event, next) = (event.clone(), self.ids.len() as u32);
-        let id = match &mut event {
-            FeedEvent::FeedSourceDefined(it) => &mut it.source,
-            FeedEvent::FeedStatusChanged(it) => &mut it.source,
-            FeedEvent::FeedBookReset(it) => &mut it.source,
-            FeedEvent::FeedLevelChanged(it) => &mut it.source,
-            FeedEvent::FeedBookCommitted(it) => &mut it.source,
-            _ => return Ok(()),
-        };
-        *id = *self.ids.entry(*id).or_insert(next);
+impl Replay {
+    fn check_output(&self, path: &Path) -> Result<()> {
+        format_of(path)?;
+        let Ok(existing) = path.canonicalize() else { return Ok(()) };
+        let is_input =
+            |input: &PathBuf| input.canonicalize().is_ok_and(|input| existing.starts_with(input));
         ensure!(
-            *id < FEED_SOURCES_MAX,
-            "there are more than {FEED_SOURCES_MAX} books: replay fewer files at once"
+            !self.recordings.files.iter().any(is_input),
+            "{} is a recording: choose another name",
+            path.display()
         );
-        let (id, mut written) = (*id, Ok(()));
-        self.feeds.apply(&event, Stamp(now), |source| {
-            if (source.state() == FeedState::Synced || self.cursors.contains_key(&id))
-                && let Some(update) = self.cursors.entry(id).or_default().next(source, true)
-            {
-                self.count += 1;
-                self.progress.count(self.count, "rows");
-                written = write_row(&mut *self.sink, &update, &self.depths, now);
-            }
-        });
-        written
+        Ok(())
     }
-}
 
-/// `now` is when the update became known. For one that waited for a snapshot, that is the snapshot's time.
-fn write_row(
-    sink: &mut dyn Sink,
-    update: &FeedUpdate<'_>,
-    depths: &ObiDepths,
-    now: u64,
-) -> Result<()> {
-    // A symbol comes from the recording, and a spreadsheet must not take it for a formula.
-    let (venue, symbol) = (update.source.venue_name(), escape_formula(update.source.symbol()));
-    let time = |ns: u64| if ns == 0 { Value::None } else { Value::Time(ns.cast_signed()) };
-    let mut row = vec![
-        time(now),
-        Value::Text(&venue),
-        Value::Text(&symbol),
-        Value::Text(update.state.as_str()),
-    ];
-    if let Some((book, signals)) = update.book.zip(update.signals(depths)) {
-        let BookSignals { price_scale, quantity_scale, best, microprice, imbalances } = signals;
-        row.extend([time(book.event_ns), Value::Integer(book.update.cast_signed())]);
-        for level in [best.bid, best.ask] {
-            row.push(decimal(level.map(|it| it.price.into()), price_scale));
-            row.push(decimal(level.map(|it| it.quantity), quantity_scale));
-        }
-        row.extend([
-            decimal(microprice, FEED_SCALE_MAX),
-            update.order_flow.map_or(Value::None, Value::Amount),
-        ]);
-        for (_, totals) in imbalances {
-            row.push(decimal(totals.map(|it| it.bids), quantity_scale));
-            row.push(decimal(totals.map(|it| it.asks), quantity_scale));
-            row.push(
-                totals.and_then(|it| it.ratio()).map_or(Value::None, |it| Value::Number(it.0)),
+    /// Raw messages are read directly, because they have the venue's own times and ids.
+    fn export(
+        &self,
+        mut export: Export,
+        signals: &Signals,
+        out: &mut dyn Write,
+    ) -> Result<(bool, [u64; 2])> {
+        let is_raw = self.symbols.is_empty() && self.recordings.has_raw_messages();
+        let is_expected = if is_raw {
+            feeds::replay(
+                &self.recordings,
+                &mut |event, now| export.apply(event, now),
+                signals,
+                out,
+            )?
+        } else {
+            self.play_recording(&mut export, signals, out)?;
+            true
+        };
+        ensure!(!signals.stop.load(Ordering::Acquire), "the replay was stopped");
+        ensure!(export.has_had_book() || is_raw, NO_BOOK);
+        ensure!(
+            export.has_had_book(),
+            "no book has a snapshot: add the file with the recording's REST responses"
+        );
+        Ok((is_expected, export.end()?))
+    }
+
+    fn play_recording(
+        &self,
+        export: &mut Export,
+        signals: &Signals,
+        out: &mut dyn Write,
+    ) -> Result<()> {
+        let options = recordings::Options {
+            symbols: self.symbols.clone(),
+            timezone: self.timezone.clone(),
+            date_order: self.date_order,
+            ..recordings::Options::default()
+        };
+        let recording = Recording::open(&self.recordings.files, &options)?;
+        ensure!(recording.listings().iter().any(has_recorded_book), NO_BOOK);
+        recording
+            .warnings()
+            .iter()
+            .try_for_each(|warning| writeln!(out, "{}", Escaped(warning)))?;
+        let mut events = Vec::new();
+        let mut sources = Vec::new();
+        for (id, listing) in (0..).zip(recording.listings()) {
+            let symbol = Escaped(&listing.symbol);
+            match listing.detail {
+                Detail::Trades => writeln!(out, "{symbol} has no book, and is left out")?,
+                Detail::Synthetic => writeln!(
+                    out,
+                    "{symbol} has no levels behind its quotes, so all depths have one level"
+                )?,
+                Detail::Levels | Detail::Orders => {}
+            }
+            sources.push(
+                has_recorded_book(listing)
+                    .then(|| RecordedSource::define(id, listing, &mut events)),
             );
         }
+        for update in
+            recording.recorded_updates()?.take_while(|_| !signals.stop.load(Ordering::Relaxed))
+        {
+            let update = update?;
+            sources[update.listing]
+                .iter_mut()
+                .for_each(|source| source.follow(&update, &mut events));
+            events.drain(..).try_for_each(|event| export.apply(&event, update.time.0))?;
+        }
+        Ok(())
     }
-    row.resize(COLUMNS.len() + 3 * depths.iter().count(), Value::None);
-    Ok(sink.row(&row)?)
-}
-
-fn decimal(units: Option<u128>, scale: u8) -> Value<'static> {
-    let factor = 10_i128.pow((FEED_SCALE_MAX - scale).into());
-    units
-        .and_then(|it| i128::try_from(it).ok()?.checked_mul(factor))
-        .map_or(Value::None, Value::Amount)
 }

@@ -35,4 +35,5 @@ pub use http::{Disconnect, handle_http, is_intercepted};
 pub use lane::FixPort;
 pub use latency::{OrderLatency, parse_latency};
 pub use rule::check::{VenueNames, check_name};
+pub use rule::fields::duration as parse_duration;
 pub use rule::{Definition, Rule};

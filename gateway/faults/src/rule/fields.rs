@@ -96,7 +96,7 @@ pub(super) fn decimal(text: &str) -> Option<u128> {
 }
 
 /// Parses a time such as `250ms`, `1.5s`, `2m` or `1h`.
-pub(crate) fn duration(text: &str) -> Option<Duration> {
+pub fn duration(text: &str) -> Option<Duration> {
     let text = text.trim();
     let (number, unit_ns) = UNITS.iter().find_map(|it| Some((text.strip_suffix(it.0)?, it.1)))?;
     let nanoseconds = decimal(number.trim_end())?.checked_mul(unit_ns)? / DECIMAL_ONE;

@@ -11,13 +11,14 @@ use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, ValueEnum};
 use cli_support::Signals;
 use cli_support::escaped::Escaped;
-use feed::adapter::{Action, Depth, Note, ParsedMessage, Quote, Sink};
+use feed::adapter::{Action, Depth, Note, ParsedMessage, Quote, Sink, Trade};
 use feed::book::Scales;
 use feed::decimal::{Decimal, write_count};
+use feed::normalizer::SeenTrades;
 use feed::session::{SOURCES_MAX, SessionOptions, Source};
 use marketdata::OBI_LEVELS;
 use protocol::Side;
-use protocol::feed::FeedEvent;
+use protocol::feed::{FeedEvent, FeedMarket, FeedSourceDefined, FeedSymbol, FeedVenue};
 
 mod expect;
 
@@ -31,7 +32,7 @@ const SLEEP_MAX: Duration = Duration::from_millis(50);
 #[derive(Debug, Args)]
 pub struct Replay {
     /// Recordings from `feed record`, or raw captures of other tools (plain or .gz); merged by
-    /// receive time
+    /// receive time. With --out, any recordings that have a book or quotes
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// Replay speed, as a multiple of real time (0.5, 1, 20), or max
@@ -46,6 +47,15 @@ pub struct Replay {
     pub expect: Option<PathBuf>,
 }
 
+impl Replay {
+    /// Whether the files are raw messages of a venue, or the flags say so.
+    pub fn has_raw_messages(&self) -> bool {
+        self.expect.is_some()
+            || self.market.is_some()
+            || Recordings::open(&self.files, None).is_ok_and(|mut files| files.read_next().is_ok())
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum MarketName {
     /// Spot
@@ -54,7 +64,7 @@ pub enum MarketName {
     Usdm,
 }
 
-/// Gets each change of a book or of its state, with the time of the message that caused it.
+/// Gets each trade, and each change of a book or of its state, with the time of the message that caused it.
 pub type OnChange<'a> = &'a mut dyn FnMut(&FeedEvent, u64) -> Result<()>;
 
 /// Plays the files. Returns `Ok(false)` if something is not as expected.
@@ -89,7 +99,8 @@ pub fn play(
         out,
         notes: 0,
         error: None,
-        symbols: BTreeMap::new(),
+        sources: BTreeMap::new(),
+        seen_trades: BTreeMap::new(),
         now: 0,
     };
     let (begin, mut messages) = (Instant::now(), 0_u64);
@@ -191,7 +202,9 @@ struct ReplaySink<'a> {
     out: &'a mut dyn Write,
     notes: u64,
     error: Option<anyhow::Error>,
-    symbols: BTreeMap<u32, String>,
+    sources: BTreeMap<u32, FeedSourceDefined>,
+    /// Two connections can have the same book.
+    seen_trades: BTreeMap<(FeedVenue, FeedMarket, FeedSymbol), SeenTrades>,
     now: u64,
 }
 
@@ -199,9 +212,18 @@ impl Sink for ReplaySink<'_> {
     fn change(&mut self, change: FeedEvent) {
         self.error = self.error.take().or_else(|| (self.on_change)(&change, self.now).err());
         if let FeedEvent::FeedSourceDefined(defined) = change
-            && self.symbols.len() < SOURCES_MAX
+            && self.sources.len() < SOURCES_MAX
         {
-            self.symbols.insert(defined.source, defined.symbol.as_str().to_owned());
+            self.sources.insert(defined.source, defined);
+        }
+    }
+
+    fn trade(&mut self, trade: &Trade) {
+        let Some(source) = self.sources.get(&trade.source) else { return };
+        let seen =
+            self.seen_trades.entry((source.venue, source.market, source.symbol)).or_default();
+        if let Some(record) = seen.record(trade) {
+            self.change(record.into());
         }
     }
 
@@ -212,7 +234,9 @@ impl Sink for ReplaySink<'_> {
         if self.notes > NOTES_MAX {
             return;
         }
-        let symbol = source.and_then(|it| self.symbols.get(&it)).map_or("–", String::as_str);
+        let symbol = source
+            .and_then(|id| self.sources.get(&id))
+            .map_or("–", |source| source.symbol.as_str());
         let note = note.to_string();
         let written = writeln!(self.out, "{} {}: {}", self.now, Escaped(symbol), Escaped(&note));
         self.error = self.error.take().or(written.err().map(anyhow::Error::from));
