@@ -194,8 +194,18 @@ impl Query {
     }
 
     fn note_read_prices(&self, core: &mut ViewCore) {
-        if core.views.controls.mirrors.is_empty() || self.endpoint.method.kind() != Kind::PriceQuery
-        {
+        if core.views.controls.mirrors.is_empty() {
+            return;
+        }
+        if matches!(self.endpoint.method, Method::FeedImbalance | Method::FeedBook) {
+            // These routes serve both markets, and accept lower case.
+            let symbol = self.params.get("symbol").unwrap_or_default().to_uppercase();
+            let contract = core.views.market.contract_by_symbol(&symbol).map(|(found, _)| found);
+            for instrument in core.views.market.by_symbol(&symbol).into_iter().chain(contract) {
+                core.price_readers.note(instrument.id);
+            }
+        }
+        if self.endpoint.method.kind() != Kind::PriceQuery {
             return;
         }
         let named =

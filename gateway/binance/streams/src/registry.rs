@@ -393,9 +393,11 @@ impl Streams {
             use MarketTopic::{BookTickers, MarkPrices, Tickers};
             matches!(stream.topic, BookTickers | Tickers(_) | MarkPrices(_))
         };
-        self.publisher.dialect.instrument(market, id).is_some()
-            && (index_of(id).is_some_and(|index| self.active.contains(&index))
-                || self.market_streams.iter().any(has_prices))
+        let Some(instrument) = self.publisher.dialect.instrument(market, id) else { return false };
+        let symbol = shown_symbol(instrument);
+        index_of(id).is_some_and(|index| self.active.contains(&index))
+            || self.market_streams.iter().any(has_prices)
+            || self.venue_streams.iter().any(|stream| stream.symbol.eq_ignore_ascii_case(symbol))
     }
 
     /// Whether it needs no events: it has no streams, and no connection that could wait for a symbol.
