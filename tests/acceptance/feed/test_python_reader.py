@@ -60,6 +60,37 @@ def test_a_reader_that_fell_behind_is_told_what_it_missed(exchange, venue):
     assert missed > 0
 
 
+def trade(venue, number):
+    venue.publish("aggTrade", e="aggTrade", a=number, p="100.01", q=str(number), T=venue.now(), m=False)
+
+
+def test_an_update_has_the_levels_and_each_trade_once(venue, data):
+    with feed.updates(BOOK, data=data, levels=3, trades=True) as updates:
+        assert [float(level.price) for level in next(updates).asks] == [100.01, 100.02, 100.03]
+        for number in (1, 2, 2):
+            trade(venue, number)
+        change_all_levels(venue)
+        assert [(one.id, one.quantity, one.side) for one in next(updates).trades] == [(1, 1, "BUY"), (2, 2, "BUY")]
+        for number in range(3, 4_103):
+            trade(venue, number)
+        change_all_levels(venue)
+        update = next(updates)
+        assert (update.missed_trades, len(update.trades), update.trades[-1].id) == (4, 4_096, 4_102)
+
+
+def test_a_reader_that_fell_behind_is_told_how_many_trades_it_missed(exchange, venue):
+    with feed.updates(BOOK, data=exchange.data, trades=True) as updates:
+        seen = [next(updates)]
+        for number in range(1, 3_001):
+            trade(venue, number)
+            last = change_all_levels(venue)
+        until(lambda: source(exchange)["lastUpdateId"] == last, "the last update")
+        while seen[-1].update_id < last:
+            seen.append(next(updates))
+    missed = sum(update.missed_trades for update in seen)
+    assert 0 < missed == 3_000 - sum(len(update.trades) for update in seen)
+
+
 def test_a_timeout_in_asyncio_loses_no_update(venue, data):
     async def read():
         with feed.updates(BOOK, data=data) as updates:

@@ -150,3 +150,17 @@ def test_a_long_and_an_equal_short_lose_only_their_costs(binary, tmp_path, seed)
     assert report["total"]["liquidations"] == 0
     assert float(report["profit"]) == pytest.approx(-costs)
     assert float(report["total"]["maxDrawdown"]) < 2 * costs / 1000
+
+
+def test_the_imbalance_of_a_generated_book_predicts_nothing(binary, seed):
+    imbalances, middles = [], []
+    with backtest(binary, "generated", "--symbols", SYMBOL, "--seed", str(seed), *FROM, *TO) as test:
+        for _ in range(2_000):
+            test.run(test.now + 1_000)
+            book = test.get("depth", symbol=SYMBOL, limit=5)
+            bids, asks = (np.array(book[side], float) for side in ("bids", "asks"))
+            imbalances.append(bids[:, 1].sum() / (bids[:, 1].sum() + asks[:, 1].sum()) * 2 - 1)
+            middles.append((bids[0, 0] + asks[0, 0]) / 2)
+    profits = np.sign(imbalances[:-1]) * np.diff(middles)
+    assert np.std(imbalances) > 0.1
+    assert abs(profits.mean()) < 4 * profits.std() / len(profits) ** 0.5

@@ -53,6 +53,8 @@ class MockVenue:
         self.update_id, self.tick, self.status = 1, "0.01", "TRADING"
         self.clock_offset_ms, self.delay_of_new, self.weight = 0, 0.0, 0
         self.snapshot: Any = None
+        self.paths: set[str] = set()
+        self.failing_path: str | None = None
         self.subscribers: list[Subscriber] = []
         self.lock = threading.RLock()
 
@@ -150,14 +152,23 @@ class MockVenue:
                 status = "online" if self.status == "TRADING" else "halt"
                 names = {"symbol": symbol, "baseCoin": symbol[:-4], "quoteCoin": "USDT", "status": status}
                 return 0, {"data": [{**names, **precisions}]}
+            case "instruments":
+                names = {"symbol": symbol, "baseCoin": symbol[:-4], "quoteCoin": "USDT", "category": query["category"]}
+                of_futures = {"pricePrecision": "3", "priceMultiplier": "0.005"}
+                steps = {"pricePrecision": "2"} if query["category"] == "SPOT" else of_futures
+                return 0, {"data": [{**names, **steps, "quantityPrecision": "5", "status": "online"}]}
             case "tickers":
-                return 0, {"data": [{"symbol": symbol, "lastPr": str(max(self.bids))}]}
+                field = "lastPrice" if "category" in query else "lastPr"
+                return 0, {"data": [{"symbol": symbol, field: str(max(self.bids))}]}
         return (0, {"data": []}) if path.endswith("candles") else (2, [])
 
     def handle_request(self, socket: ServerConnection, request: Request) -> Response | None:
         if "Upgrade" in request.headers:
             return None
         url = urlsplit(request.path)
+        self.paths.add(url.path)
+        if self.failing_path and self.failing_path in url.path:
+            return socket.respond(404, "")
         with self.lock:
             weight, body = self._rest(url.path, dict(parse_qsl(url.query)))
             self.weight += weight

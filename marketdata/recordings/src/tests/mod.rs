@@ -2,6 +2,7 @@
 
 mod binance;
 mod binary;
+mod book_tables;
 mod candles;
 mod captured;
 mod compact;
