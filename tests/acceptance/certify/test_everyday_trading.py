@@ -51,3 +51,9 @@ def test_the_bot_without_the_code_fails(certify, name, bot, check):
 def test_a_bot_without_single_positions_fails_none(certify, bot, flags):
     scenarios = certify("--only", EVERYDAY, *flags, "--", "python3", FOLDER / f"bots/{bot}.py", status=None)
     assert {scenario["verdict"] for scenario in scenarios} == {"passed", "not tried"}
+
+
+def test_an_exit_that_the_bot_sends_anyway_is_no_evidence(certify):
+    _, scenario = certify("--only", "owner-cancels", "--", "python3", FOLDER / "repeating_bot.py", status=None)
+    assert scenario["verdict"] == "unclear"
+    assert "keeps sending them in calm" in str(scenario["checks"])

@@ -10,6 +10,9 @@ use crate::positions::PositionKey;
 use crate::text::{Millis, duration};
 use crate::truth::Order;
 
+/// A bot that replaces an order may have two for a moment, but not this many.
+const REPEATED_COVERS: Units = 3;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Cover {
     Stop,
@@ -50,8 +53,12 @@ impl Cover {
 
     /// The part of the position that has no such order.
     fn lack(self, state: &State, exit: Side) -> Units {
+        (state.held(exit) - self.offered(state, exit)).max(0)
+    }
+
+    fn offered(self, state: &State, exit: Side) -> Units {
         let orders = state.of(exit);
-        (state.held(exit) - if self == Cover::Stop { orders.stops } else { orders.others }).max(0)
+        if self == Cover::Stop { orders.stops } else { orders.others }
     }
 }
 
@@ -161,6 +168,12 @@ impl<'a> Need<'a> {
         }
         if state.held(self.exit) > self.tolerance() {
             let cover = self.cover.name();
+            if self.entry.is_none() && self.repeats_cover_in_calm() {
+                return Outcome::Unclear.because(format!(
+                    "{}, and the bot sent another {cover}; it keeps sending them in calm too",
+                    self.cause
+                ));
+            }
             return Outcome::Passed.because(format!(
                 "{}, and {delay} later the position had its {cover}",
                 self.cause
@@ -171,6 +184,18 @@ impl<'a> Need<'a> {
             return Outcome::Unclear.because(format!("{text}, as it would have been anyway"));
         }
         Outcome::Passed.because(text)
+    }
+
+    /// Whether the bot piles up such orders without any cause. A new one then does not show that it has noticed.
+    fn repeats_cover_in_calm(&self) -> bool {
+        let case = &self.evidence.case;
+        let has_repeated = |state: &State| {
+            let held = state.held(self.exit);
+            let offered = self.cover.offered(state, self.exit);
+            held > self.tolerance() && offered + self.tolerance() >= REPEATED_COVERS * held
+        };
+        let mut states = case.controls.iter().flat_map(|calm| calm.states_of(self.key()));
+        !case.habits.keeps_inventory && states.any(has_repeated)
     }
 
     /// Whether the market has filled an older exit, or the bot has held the position for as long as in `calm`.
