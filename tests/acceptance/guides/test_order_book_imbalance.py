@@ -1,18 +1,36 @@
 """Runs the commands of the guide on order book imbalance. In its last part, a mock takes the place of Binance."""
 
 import csv
+import re
 import shlex
 import signal
 
 from support.commands import background, run
-from support.manual import block, blocks
+from support.external import recording
+from support.manual import assert_printed, block, blocks
 from support.mock_venue import mock_venue
 from support.rest import Rest
 from support.wait import until
 
 PAGE = "docs/guides/order-book-imbalance.md"
-SERVE, START_BOT, RECORD, BACKTEST, STUDY, SERVE_LIVE, RECORD_LIVE = (text for _, text in blocks(PAGE, "sh"))
+SERVE, START_BOT, RECORD, BACKTEST, SERVE_LIVE, RECORD_LIVE, STUDY = (text for _, text in blocks(PAGE, "sh"))
 BOT = block(PAGE, "python", "obi_bot.py")
+
+
+def study(terminal, files):
+    (terminal.folder / "study.py").write_text(block(PAGE, "python", "study.py"))
+    return run("sh", "-ec", STUDY.replace("binance.gz", files), cwd=terminal.folder, env=terminal.env)
+
+
+def test_the_study_has_the_figures_of_the_page(terminal):
+    files = [str(recording(f"binance-hftbacktest/spot_btcusdt_2024080{day}.gz")) for day in (8, 9)]
+    assert_printed(block(PAGE, "text"), study(terminal, shlex.join(files)))
+    assert (terminal.folder / "obi.png").read_bytes().startswith(b"\x89PNG")
+
+
+def test_the_study_finds_nothing_in_the_generated_book(terminal):
+    terminal.run(RECORD)
+    assert abs(float(re.search(r"next second (\S+)", study(terminal, "btcusdt.gz"))[1])) < 0.05
 
 
 def test_the_first_part_needs_no_network(terminal):
@@ -48,6 +66,6 @@ def test_one_strategy_trades_live_and_in_a_backtest(terminal):
     printed = terminal.run(BACKTEST.replace("btcusdt.gz", "binance.gz"))
     assert [it.split()[0] for it in printed.splitlines() if "FILLED at" in it] == ["BUY", "SELL"]
     assert "Mode: lockstep" in printed
-    run(*shlex.split(STUDY.replace("btcusdt.gz", "binance.gz")), **where)
+    run("outcry", "feed", "replay", "binance.gz", "--out=obi.csv", **where)
     ratios = [float(it["obi_5"] or 0) for it in csv.DictReader((terminal.folder / "obi.csv").read_text().splitlines())]
     assert min(ratios) < -0.8 < 0.8 < max(ratios)
