@@ -21,9 +21,9 @@ use cli_support::text::{command_line, shell_word};
 
 use self::arguments::Arguments;
 use self::engine::{Engine, Image};
+use self::program::{Mount, PROGRAM};
 use self::results::Results;
 
-const PROGRAM: &str = "/outcry/outcry";
 const CURRENT_FOLDER: &str = "/outcry/current";
 
 /// Returns the exit code of the command in the container.
@@ -32,7 +32,11 @@ pub fn run(flags: &ImageFlags, name: &str, stop: &AtomicBool) -> Result<u8> {
     let mut arguments = Arguments::of_this_process(&mut results)?;
     let engine = Engine::find(flags.engine.as_deref())?;
     let image = engine.inspect(name)?;
-    let program = program::find(flags.linux_program.as_deref(), &image.architecture)?;
+    let program = program::mounts(
+        flags.linux_program.as_deref(),
+        &image.architecture,
+        results.private_folder(),
+    )?;
     arguments.words.push(format!("--host-flags={}", host_flags(flags)).into());
     if arguments.command.is_empty() {
         let Image { command, folder, .. } = image;
@@ -57,7 +61,7 @@ pub fn run(flags: &ImageFlags, name: &str, stop: &AtomicBool) -> Result<u8> {
 
 fn options(
     flags: &ImageFlags,
-    program: &Path,
+    program: &[Mount],
     results: &Results,
     arguments: &Arguments,
 ) -> Result<Vec<OsString>> {
@@ -75,10 +79,9 @@ fn options(
     let resolver_file = results.private_folder().join("resolv.conf");
     results::write_readable(&resolver_file, "nameserver 127.0.0.1\n")?;
     add("--volume", volume(&resolver_file, "/etc/resolv.conf", ":ro")?);
-    add("--volume", volume(program, PROGRAM, ":ro")?);
     add("--volume", volume(&env::current_dir()?, CURRENT_FOLDER, "")?);
     add("--volume", volume(&results.shared_folder(), results::SHARED_FOLDER, "")?);
-    for (source, target) in &arguments.outer_inputs {
+    for (source, target) in program.iter().chain(&arguments.outer_inputs) {
         add("--volume", volume(source, target, ":ro")?);
     }
     for given in &flags.volume {

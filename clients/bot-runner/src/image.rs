@@ -26,7 +26,7 @@ pub struct ImageFlags {
     #[arg(long, value_name = "PROGRAM", value_parser = path_parser(), requires = "image")]
     #[arg(help_heading = "Container")]
     pub engine: Option<PathBuf>,
-    /// Static Linux build of outcry for the image's processor; default: this program
+    /// Linux build of outcry for the image's processor; default: this program
     #[arg(long, value_name = "FILE", value_parser = path_parser(), requires = "image", help_heading = "Container")]
     pub linux_program: Option<PathBuf>,
     /// In the container: the flags above, as they were given on the host

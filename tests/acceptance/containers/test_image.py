@@ -78,7 +78,7 @@ def test_ctrl_c_stops_the_bot_with_one_signal(outcry, where):
 @pytest.mark.parametrize(
     ("arguments", "advice"),
     [
-        (["--linux-program", "/bin/sh"], "cargo xtask package --target"),
+        (["--linux-program", "/etc/passwd"], "cargo xtask package --target"),
         (["--publish", "8080"], "use Compose"),
         (["--volume", "./missing:/missing"], "--volume ./missing"),
     ],
@@ -94,3 +94,11 @@ def test_an_image_for_another_processor_needs_its_own_program(binary, stand_in, 
     (tmp_path / "image.json").write_text(json.dumps([described | {"Architecture": other}]))
     printed = call(binary, "certify", "--engine", stand_in.program, "--image", tmp_path / "image.json", status=2)
     assert f"a static Linux build of outcry for {other}" in printed
+    assert f"--linux-program dist/{other}/outcry" in printed
+
+
+def test_a_dynamic_program_uses_no_library_of_the_image(outcry, call):
+    """The packaged program is static, so `echo` takes its place."""
+    printed = call(*outcry("exec", "--linux-program=/bin/echo", "--env=LD_DEBUG=files", "--", "true"))
+    assert "\nexec --host-flags=" in printed
+    assert re.findall(r"calling init: (\S+)", printed)[-2:] == ["/outcry/ld.so", "/outcry/a"]
