@@ -22,9 +22,9 @@ pub(super) struct Engine(PathBuf);
 pub(super) struct Image {
     /// As Docker names it: `amd64`, `arm64`.
     pub(super) architecture: String,
-    /// Its entry point, and then its default arguments.
-    pub(super) command: Vec<String>,
-    /// The working folder of that command.
+    pub(super) entry_point: Vec<OsString>,
+    pub(super) default_arguments: Vec<OsString>,
+    /// The working folder of the entry point.
     pub(super) folder: String,
 }
 
@@ -64,11 +64,15 @@ impl Engine {
             "{} does not describe {image} as an image for Linux: choose one that is",
             self.name()
         );
-        let words = [&config["Entrypoint"], &config["Cmd"]].into_iter().flat_map(Value::as_array);
+        let words = |field: &str| {
+            let words = config[field].as_array().into_iter().flatten();
+            words.filter_map(Value::as_str).map(OsString::from).collect()
+        };
         let folder = config["WorkingDir"].as_str().filter(|folder| !folder.is_empty());
         Ok(Image {
             architecture: described["Architecture"].as_str().unwrap_or_default().to_owned(),
-            command: words.flatten().filter_map(Value::as_str).map(str::to_owned).collect(),
+            entry_point: words("Entrypoint"),
+            default_arguments: words("Cmd"),
             folder: folder.unwrap_or("/").to_owned(),
         })
     }

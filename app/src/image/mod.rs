@@ -20,7 +20,7 @@ use bot_runner::image::ImageFlags;
 use cli_support::text::{command_line, shell_word};
 
 use self::arguments::Arguments;
-use self::engine::{Engine, Image};
+use self::engine::Engine;
 use self::program::{Mount, PROGRAM};
 use self::results::Results;
 
@@ -38,12 +38,17 @@ pub fn run(flags: &ImageFlags, name: &str, stop: &AtomicBool) -> Result<u8> {
         results.private_folder(),
     )?;
     arguments.words.push(format!("--host-flags={}", host_flags(flags)).into());
-    if arguments.command.is_empty() {
-        let Image { command, folder, .. } = image;
-        ensure!(!command.is_empty(), "{name} has no command of its own: give the bot's after `--`");
-        arguments.words.push(format!("--bot-folder={folder}").into());
-        arguments.command.extend(command.into_iter().map(OsString::from));
+    if arguments.command.is_empty() || flags.use_entrypoint {
+        let given = &arguments.command;
+        arguments.words.push(format!("--host-command={}", command_line(given)).into());
+        arguments.words.push(format!("--bot-folder={}", image.folder).into());
+        let rest = if given.is_empty() { &image.default_arguments } else { given };
+        arguments.command = [image.entry_point.as_slice(), rest].concat();
     }
+    ensure!(
+        !arguments.command.is_empty(),
+        "{name} has no command of its own: give the bot's after `--`"
+    );
     let container = results.name();
     let has_terminal =
         io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
@@ -130,6 +135,7 @@ fn host_flags(flags: &ImageFlags) -> String {
     flags.user.iter().for_each(|user| add("user", user));
     flags.engine.iter().for_each(|engine| add("engine", &engine.to_string_lossy()));
     flags.linux_program.iter().for_each(|file| add("linux-program", &file.to_string_lossy()));
+    words.extend(flags.use_entrypoint.then(|| "--use-entrypoint".to_owned()));
     words.join(" ")
 }
 

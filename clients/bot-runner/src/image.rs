@@ -10,6 +10,9 @@ pub struct ImageFlags {
     /// Run the bot in a container of this image, which has no network; the default command is the image's own
     #[arg(long, value_parser = image_name, group = "isolated", help_heading = "Container")]
     pub image: Option<String>,
+    /// Pass the words after -- to the image's entry point, as `docker run` does
+    #[arg(long, requires = "image", help_heading = "Container")]
+    pub use_entrypoint: bool,
     /// Also mount this into the container, as `docker run` does; may be repeated
     #[arg(long, value_name = "SOURCE:TARGET", requires = "image", help_heading = "Container")]
     pub volume: Vec<String>,
@@ -32,6 +35,9 @@ pub struct ImageFlags {
     /// In the container: the flags above, as they were given on the host
     #[arg(long, hide = true, value_name = "TEXT")]
     pub host_flags: Option<String>,
+    /// In the container: what followed -- on the host, if the image's entry point runs
+    #[arg(long, hide = true, value_name = "TEXT")]
+    pub host_command: Option<String>,
 }
 
 /// The engine would take a name that begins with a dash for an option.

@@ -127,10 +127,6 @@ impl Isolation {
         flags
     }
 
-    pub fn runs_command_of_image(&self) -> bool {
-        self.access.bot_folder.is_some()
-    }
-
     /// Returns the command that starts a bot with this environment.
     pub fn command(&self, bot: &[OsString], environment: &Environment) -> Result<Vec<OsString>> {
         let mut flags = self.flags();

@@ -175,8 +175,9 @@ impl Certify {
         let flags = [self.isolation.flags(), self.prices.flags(), self.account.flags()].concat();
         let flags = String::from_iter(flags.iter().map(|flag| format!(" {}", shell_word(flag))));
         let mut line = format!("outcry certify{futures}{given}{restarts}{strict}{isolate}{flags}");
-        if !self.isolation.runs_command_of_image() {
-            line += &format!(" -- {}", self.command_line());
+        let command = self.container.host_command.clone().unwrap_or_else(|| self.command_line());
+        if !command.is_empty() {
+            line += &format!(" -- {command}");
         }
         line
     }

@@ -102,3 +102,7 @@ def test_a_dynamic_program_uses_no_library_of_the_image(outcry, call):
     printed = call(*outcry("exec", "--linux-program=/bin/echo", "--env=LD_DEBUG=files", "--", "true"))
     assert "\nexec --host-flags=" in printed
     assert re.findall(r"calling init: (\S+)", printed)[-2:] == ["/outcry/ld.so", "/outcry/a"]
+
+
+def test_arguments_go_to_the_entry_point(outcry, call):
+    assert "user 1234 in /app" in call(*outcry("exec", "--use-entrypoint", *KEYS, "--", "bot.py", "once"))
