@@ -3,7 +3,7 @@
 //! The command writes them to the container's temporary folder. Its first process then copies them to a mounted folder
 //! that everybody may change, and the host copies them from there.
 
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
@@ -16,6 +16,8 @@ pub(super) const SHARED_FOLDER: &str = "/outcry/results";
 const RESULT_PREFIX: &str = "outcry-result-";
 /// `certify` keeps the folders of failed runs in one with this prefix. It gets the same path on the host.
 const KEPT_PREFIX: &str = "outcry-certify-";
+/// The same for the output of a bot that has crashed.
+const LOG_PREFIX: &str = "outcry-bot-";
 
 /// The permissions of copied folders and files.
 type Modes = (u32, u32);
@@ -71,8 +73,8 @@ impl Results {
         self.folder.disable_cleanup(true);
         for (name, source) in entries(&self.shared_folder())? {
             let wanted = self.wanted.iter().find(|(known, _)| *known == name);
-            let kept =
-                name.starts_with(KEPT_PREFIX).then(|| Path::new(TEMPORARY_FOLDER).join(&name));
+            let is_kept = name.starts_with(KEPT_PREFIX) || name.starts_with(LOG_PREFIX);
+            let kept = is_kept.then(|| Path::new(TEMPORARY_FOLDER).join(&name));
             let kind = fs::symlink_metadata(&source)?;
             let (target, copied) = match (wanted, &kept) {
                 (Some((_, target)), _) if kind.is_file() => {
@@ -80,6 +82,9 @@ impl Results {
                 }
                 (Some((_, target)), _) | (None, Some(target)) if kind.is_dir() => {
                     (target, copy(&source, target, FOR_OWNER))
+                }
+                (None, Some(target)) if kind.is_file() => {
+                    (target, copy_to_new_file(&source, target))
                 }
                 _ => continue,
             };
@@ -95,7 +100,7 @@ impl Results {
 /// The container's part, after its command has ended.
 pub fn hand_over() -> Result<()> {
     for (name, source) in entries(TEMPORARY_FOLDER.as_ref())? {
-        if [RESULT_PREFIX, KEPT_PREFIX].iter().any(|prefix| name.starts_with(prefix)) {
+        if [RESULT_PREFIX, KEPT_PREFIX, LOG_PREFIX].iter().any(|prefix| name.starts_with(prefix)) {
             copy(&source, &Path::new(SHARED_FOLDER).join(name), FOR_EVERYBODY)
                 .with_context(|| format!("cannot bring {} to the host", source.display()))?;
         }
@@ -117,6 +122,13 @@ fn entries(folder: &Path) -> io::Result<Vec<(String, PathBuf)>> {
 fn make_folder(path: &Path, (mode, _): Modes) -> io::Result<()> {
     fs::create_dir(path)?;
     fs::set_permissions(path, fs::Permissions::from_mode(mode))
+}
+
+/// The container has chosen the name, so no file of the host is overwritten.
+fn copy_to_new_file(source: &Path, target: &Path) -> io::Result<()> {
+    let mut file =
+        fs::File::options().write(true).create_new(true).mode(FOR_OWNER.1).open(target)?;
+    io::copy(&mut fs::File::open(source)?, &mut file).map(drop)
 }
 
 /// Links are left out, because on the host they would lead to other files.

@@ -106,3 +106,10 @@ def test_a_dynamic_program_uses_no_library_of_the_image(outcry, call):
 
 def test_arguments_go_to_the_entry_point(outcry, call):
     assert "user 1234 in /app" in call(*outcry("exec", "--use-entrypoint", *KEYS, "--", "bot.py", "once"))
+
+
+def test_the_log_of_a_bot_that_crashes_reaches_the_host(outcry, call):
+    printed = call(*outcry("certify", "--", "sh", "-c", "echo one; echo two; exit 1"), status=2)
+    log = Path(re.search(r"/tmp/outcry-bot-\w+\.log", printed)[0])
+    assert log.read_text().endswith("one\ntwo\n")
+    log.unlink()
