@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddrV4};
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -19,6 +19,9 @@ const RESOLVER_FILE: &str = "/etc/resolv.conf";
 const NAME_SERVERS_MAX: usize = 3;
 /// What follows this line in a file of CAs is of an earlier run.
 const CA_MARKER: &str = "\n# The CA of outcry exec\n";
+/// The variables with which `certify` and `backtest` name the files of one run, and the modes that let any user use them.
+const FILES_OF_RUN: [(&str, u32); 3] =
+    [("SKIP_IDLE_CLOCK", 0o666), ("BOT_DIR", 0o777), ("PEM_ED", 0o644)];
 
 /// Whether this process has no network but loopback, and cannot make namespaces. Those are better where they are
 /// allowed, because each bot then has its own ports.
@@ -62,6 +65,20 @@ fn is_mounted_file(path: &Path) -> bool {
     let own = fs::symlink_metadata(path).ok().filter(fs::Metadata::is_file);
     let folder = path.parent().and_then(|folder| fs::metadata(folder).ok());
     own.zip(folder).is_some_and(|(own, folder)| own.dev() != folder.dev())
+}
+
+/// Many images start as root, and then run their bot as another user.
+pub(super) fn share_files_of_run() -> Result<()> {
+    if !rustix::process::geteuid().is_root() {
+        return Ok(());
+    }
+    for (variable, mode) in FILES_OF_RUN {
+        if let Some(path) = std::env::var_os(variable) {
+            fs::set_permissions(&path, fs::Permissions::from_mode(mode))
+                .with_context(|| format!("cannot give other users access to {}", path.display()))?;
+        }
+    }
+    Ok(())
 }
 
 /// Makes the command trust the CA in `folder`, and adds that CA to these files.

@@ -145,6 +145,10 @@ fn isolate(options: &Exec) -> Result<Command> {
     }
     if is_in_container {
         container::trust(&folder, &bundles, &mut command)?;
+        // Only `certify` and `backtest` name this file.
+        if options.blocked_hosts.is_some() {
+            container::share_files_of_run()?;
+        }
     } else {
         files::mount(&folder, &bundles, &mut command)?;
         daemons::hide(&daemon_sockets, &folder, &mut command)?;

@@ -22,6 +22,8 @@ pub(super) struct Engine(PathBuf);
 pub(super) struct Image {
     /// As Docker names it: `amd64`, `arm64`.
     pub(super) architecture: String,
+    /// Empty for root.
+    pub(super) user: String,
     pub(super) entry_point: Vec<OsString>,
     pub(super) default_arguments: Vec<OsString>,
     /// The working folder of the entry point.
@@ -71,6 +73,7 @@ impl Engine {
         let folder = config["WorkingDir"].as_str().filter(|folder| !folder.is_empty());
         Ok(Image {
             architecture: described["Architecture"].as_str().unwrap_or_default().to_owned(),
+            user: config["User"].as_str().unwrap_or_default().to_owned(),
             entry_point: words("Entrypoint"),
             default_arguments: words("Cmd"),
             folder: folder.unwrap_or("/").to_owned(),

@@ -56,6 +56,11 @@ pub fn run(flags: &ImageFlags, name: &str, stop: &AtomicBool) -> Result<u8> {
     words.extend(has_terminal.then_some("--tty".into()));
     words.extend((has_terminal || !io::stdin().is_terminal()).then_some("--interactive".into()));
     words.extend(options(flags, &program, &results, &arguments)?);
+    let user = flags.user.as_ref().unwrap_or(&image.user);
+    if matches!(user.split(':').next(), Some("" | "0" | "root")) {
+        // The entry point may change the user. Without this, not even root can then see what the bot waits for.
+        words.push("--cap-add=SYS_PTRACE".into());
+    }
     words.push(name.into());
     words.extend(arguments.words.into_iter().chain(["--".into()]).chain(arguments.command));
     notice(&format!("{} {}", engine.name(), without_values(&words)));

@@ -14,7 +14,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-DROPPED = "-sys_admin,-net_admin,-sys_ptrace,-sys_resource,-sys_nice"
+DROPPED = ["sys_admin", "net_admin", "sys_ptrace", "sys_resource", "sys_nice"]
 PATH = "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin"
 
 
@@ -24,7 +24,7 @@ def options_of(words: list[str]) -> argparse.Namespace:
         parser.add_argument(flag, action="store_true")
     for option in ["--name", "--user", "--workdir", "--entrypoint", "--shm-size", "--dns", "--security-opt"]:
         parser.add_argument(option)
-    for option in ["--volume", "--env", "--sysctl"]:
+    for option in ["--volume", "--env", "--sysctl", "--cap-add"]:
         parser.add_argument(option, action="append", default=[])
     parser.add_argument("--network", choices=["none", "bridge"], default="bridge")
     parser.add_argument("image", type=Path)
@@ -66,7 +66,8 @@ def enter(options: argparse.Namespace) -> None:
     for name, is_set, value in (variable.partition("=") for variable in options.env):
         env[name] = value if is_set else os.environ[name]
     inside = ["/usr/bin/env", f"--chdir={options.workdir or config['WorkingDir']}", options.entrypoint]
-    command = ["setpriv", f"--bounding-set={DROPPED}", "chroot", f"--userspec={user}:{user}", str(root), *inside]
+    dropped = ",".join(f"-{name}" for name in DROPPED if name.upper() not in options.cap_add)
+    command = ["setpriv", f"--bounding-set={dropped}", "chroot", f"--userspec={user}:{user}", str(root), *inside]
     os.execvpe(command[0], command + options.arguments, env)
 
 

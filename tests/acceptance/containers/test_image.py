@@ -113,3 +113,10 @@ def test_the_log_of_a_bot_that_crashes_reaches_the_host(outcry, call):
     log = Path(re.search(r"/tmp/outcry-bot-\w+\.log", printed)[0])
     assert log.read_text().endswith("one\ntwo\n")
     log.unlink()
+
+
+def test_a_bot_keeps_simulated_time_after_its_entry_point_gives_up_root(outcry, call):
+    bot = ["--user=root", *KEYS, "--", "su", "bot", "-c", "touch $BOT_DIR/state && exec python3 /app/bot.py"]
+    market = ["generated", "--to", "2025-01-02", "--skip-idle", "--json", "-", "--env=PAUSE=3600"]
+    assert '"fills": 24' in call(*outcry("backtest", *market, *bot))
+    call(*outcry("certify", "--only=calm", "--clock=simulated", *bot))
