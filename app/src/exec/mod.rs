@@ -109,10 +109,13 @@ fn not_isolated(error: io::Error) -> anyhow::Error {
 }
 
 fn isolate(options: &Exec) -> Result<Command> {
-    reject_launcher(&options.command)?;
     options.account.check()?;
     let exit = linux::exit_descriptor(std::process::id()).map_err(not_isolated)?;
     let is_in_container = container::is_the_isolation();
+    // A daemon in such a container has no network either.
+    if !is_in_container {
+        reject_launcher(&options.command)?;
+    }
     let (relay_exit, while_relay_runs) = io::pipe()?;
     let mut channel = detach::run_detached(move |channel| {
         if let Err(error) = stay_outside(options, is_in_container, &channel, exit) {

@@ -84,11 +84,13 @@ impl Isolation {
     /// Fails now if the bot could not be isolated, which would later look like a failure of the bot.
     pub fn check(&self, bot: &[OsString]) -> Result<()> {
         if self.isolate {
-            reject_launcher(bot)?;
             let output = Command::new(this_program()).args(["exec", "--check"]).output()?;
             let message = String::from_utf8_lossy(&output.stderr);
             ensure!(output.status.success(), "{}", message.trim().trim_start_matches("outcry: "));
             self.is_in_container.get_or_init(|| output.stdout.starts_with(IN_CONTAINER.as_bytes()));
+            if !self.is_in_container() {
+                reject_launcher(bot)?;
+            }
         }
         Ok(())
     }

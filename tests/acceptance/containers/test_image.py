@@ -120,3 +120,8 @@ def test_a_bot_keeps_simulated_time_after_its_entry_point_gives_up_root(outcry, 
     market = ["generated", "--to", "2025-01-02", "--skip-idle", "--json", "-", "--env=PAUSE=3600"]
     assert '"fills": 24' in call(*outcry("backtest", *market, *bot))
     call(*outcry("certify", "--only=calm", "--clock=simulated", *bot))
+
+
+def test_a_launcher_in_the_container_is_not_rejected(outcry, call, here):
+    (here / "pm2").symlink_to("/bin/echo")
+    assert "\nstart bot.js\n" in call(*outcry("exec", "--", "./pm2", "start", "bot.js"))
