@@ -201,12 +201,7 @@ impl Controller {
                     .then_some(Problem::NeverConnected),
             );
         }
-        let deadline = self
-            .control
-            .clock
-            .timers(&self.control.tree)
-            .min()
-            .map(|it| it.deadline.div_ceil(MILLISECOND_NS));
+        let deadline = self.control.timers().min().map(|it| it.deadline.div_ceil(MILLISECOND_NS));
         if deadline.is_none()
             && !self.gateway.scheduler.pacer.has_queues()
             && postponed < BLOCKED_TIME
@@ -232,13 +227,9 @@ impl Controller {
             .is_some()
     }
 
-    fn expire_timer(&self) -> bool {
-        let due = self
-            .control
-            .clock
-            .timers(&self.control.tree)
-            .min()
-            .filter(|it| it.deadline <= self.control.clock.now());
+    fn expire_timer(&mut self) -> bool {
+        let now = self.control.clock.now();
+        let due = self.control.timers().min().filter(|timer| timer.deadline <= now);
         due.map(|it| self.control.clock.expire(it)).is_some()
     }
 

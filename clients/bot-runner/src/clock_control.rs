@@ -7,9 +7,10 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use platform::process_tree::{ProcessTree, UnseenWait};
-use platform::virtual_clock::VirtualClock;
+use platform::virtual_clock::{Timer, VirtualClock};
 
 use crate::process::BotProcess;
+use crate::supervisors::Supervisors;
 
 /// How long a part of the bot may keep the real clock, as a short program or one that has yet to load the library does.
 const REAL_CLOCK_TIMEOUT: Duration = Duration::from_secs(3);
@@ -33,6 +34,7 @@ pub struct ClockControl {
     /// The processes and threads that must sleep before the clock moves.
     pub tree: ProcessTree,
     guard: Option<u32>,
+    supervisors: Supervisors,
     /// The responses of other servers that are no longer waited for.
     abandoned_responses: i32,
     warnings: BTreeSet<String>,
@@ -40,7 +42,14 @@ pub struct ClockControl {
 
 impl ClockControl {
     pub fn new(clock: Arc<VirtualClock>, tree: ProcessTree) -> ClockControl {
-        ClockControl { clock, tree, guard: None, abandoned_responses: 0, warnings: BTreeSet::new() }
+        ClockControl {
+            clock,
+            tree,
+            guard: None,
+            supervisors: Supervisors::default(),
+            abandoned_responses: 0,
+            warnings: BTreeSet::new(),
+        }
     }
 
     pub fn add_bot(&mut self, bot: &BotProcess) -> io::Result<()> {
@@ -57,6 +66,12 @@ impl ClockControl {
             Some(_) => Ok(false),
             None => Ok(!self.awaits_other_server(waited)),
         }
+    }
+
+    /// The timers for which the clock has to stop. Call it when the tree was found asleep.
+    pub fn timers(&mut self) -> impl Iterator<Item = Timer> {
+        let ClockControl { clock, tree, supervisors, .. } = self;
+        clock.timers(tree).filter(|timer| !supervisors.is_idle(timer, tree, clock.now()))
     }
 
     /// What may make the result wrong, or make it differ between runs.

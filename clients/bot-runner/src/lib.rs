@@ -8,3 +8,4 @@ pub mod image;
 pub mod isolation;
 pub mod problems;
 pub mod process;
+mod supervisors;

@@ -150,11 +150,8 @@ impl Simulation {
     /// Returns the exchange's timers, each with its delay, and the bot's first timer.
     fn timers(&mut self, stops: Stops) -> (Vec<(Timer, u64)>, Option<Timer>) {
         let exchange = self.exchange.map(u32::cast_signed);
-        let (of_exchange, of_bot): (Vec<_>, Vec<_>) = self
-            .control
-            .clock
-            .timers(&self.control.tree)
-            .partition(|timer| Some(timer.process) == exchange);
+        let (of_exchange, of_bot): (Vec<_>, Vec<_>) =
+            self.control.timers().partition(|timer| Some(timer.process) == exchange);
         let with_delay = |timer: Timer| {
             let delay =
                 self.delays.entry(timer.thread).or_insert_with(|| delay_of(&name_of(timer.thread)));
