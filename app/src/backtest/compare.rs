@@ -15,6 +15,7 @@ use anyhow::{Context, Result, ensure};
 use backtest::comparison::{Comparison, RunResult, Runs};
 use backtest::progress::{RunsBar, notice};
 use backtest::{Outcome, Problem};
+use bot_runner::changed_files::ChangedFiles;
 use cli_support::text::command_line;
 use history::read::export::escape_formula;
 use protocol::Amount;
@@ -78,11 +79,17 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
     } else {
         options.comparison.jobs.map_or(cores, usize::from)
     };
+    let mut files = ChangedFiles::watch(options.isolation.working_folder());
     let results = Processes { runs: &runs, folder: folder.path(), running: Vec::new() }
         .run_all(jobs, stop)?;
     let recordings = options.markets.market.iter().map(|path| path.display().to_string()).collect();
-    let comparison =
-        Comparison { command: command_line(&options.command), recordings, runs, results };
+    let comparison = Comparison {
+        command: command_line(&options.command),
+        recordings,
+        runs,
+        results,
+        changed_files: files.warning(),
+    };
     write_reports(options, &comparison, out)?;
     if stop.load(Ordering::Acquire) {
         return Ok(Problem::Interrupted.exit_code());

@@ -129,6 +129,10 @@ impl Isolation {
         flags
     }
 
+    pub fn working_folder(&self) -> &Path {
+        self.access.bot_folder.as_deref().unwrap_or(Path::new("."))
+    }
+
     /// Returns the command that starts a bot with this environment.
     pub fn command(&self, bot: &[OsString], environment: &Environment) -> Result<Vec<OsString>> {
         let mut flags = self.flags();

@@ -2,6 +2,7 @@
 //! simulated clock, and the list of what it asked for in vain.
 
 pub mod account;
+pub mod changed_files;
 pub mod clock_control;
 pub mod generated;
 pub mod image;

@@ -33,6 +33,7 @@ mod verdict;
 use std::io::Write;
 
 use anyhow::{Context, Result};
+use bot_runner::changed_files::ChangedFiles;
 use bot_runner::{generated, problems};
 use cli_support::Signals;
 
@@ -67,6 +68,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     let (began, position) =
         (text::now(), |name: &str| scenarios.iter().position(|it| it.name == name));
     let problems = std::sync::Mutex::default();
+    let mut files = ChangedFiles::watch(options.isolation.working_folder());
     let ran = run::run_all(
         options,
         &scenarios,
@@ -80,6 +82,11 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
             verdict.other_runs.iter_mut().for_each(|run| run.seed = verdict.seed);
             write!(out, "{}", terminal::verdict(&report, &verdict))?;
             report.verdicts.push(verdict);
+            // The owner may want to stop a long run, so the first warning does not wait for the summary.
+            let earlier = std::mem::replace(&mut report.changed_files, files.warning());
+            if let (None, Some(warning)) = (earlier, &report.changed_files) {
+                writeln!(out, "{warning}")?;
+            }
             Ok(out.flush()?)
         },
     );

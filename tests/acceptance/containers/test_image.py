@@ -125,3 +125,12 @@ def test_a_bot_keeps_simulated_time_after_its_entry_point_gives_up_root(outcry, 
 def test_a_launcher_in_the_container_is_not_rejected(outcry, call, here):
     (here / "pm2").symlink_to("/bin/echo")
     assert "\nstart bot.js\n" in call(*outcry("exec", "--", "./pm2", "start", "bot.js"))
+
+
+def test_a_file_that_reaches_later_runs_is_named(outcry, call, here):
+    here.chmod(0o777)
+    (here / "settings.json").write_text("{}")
+    script = "mkdir -p state; echo >> state/position.json; echo >> bot.log; exec python3 /app/bot.py"
+    comparison = ["backtest", "generated", "--to=2025-01-01T02:00", "--skip-idle", "--vary=PAUSE=1800,3600"]
+    for command in [["certify", "--only=calm"], comparison]:
+        assert "have changed: state/position.json. " in call(*outcry(*command, *KEYS, "--", "sh", "-c", script))

@@ -175,6 +175,8 @@ pub struct Comparison {
     pub runs: Runs,
     /// One for each run.
     pub results: Vec<RunResult>,
+    /// The warning about files that the runs share.
+    pub changed_files: Option<String>,
 }
 
 impl Comparison {

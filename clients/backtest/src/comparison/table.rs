@@ -193,7 +193,7 @@ impl Comparison {
     pub(super) fn warnings(&self) -> Vec<String> {
         let idle = self.idle_variables().into_iter();
         let idle = idle.map(|name| format!("All values of {name} give the same result. Does the bot read this environment variable?"));
-        idle.chain(self.notes("warnings", true)).collect()
+        idle.chain(self.changed_files.clone()).chain(self.notes("warnings", true)).collect()
     }
 
     pub(super) fn failures(&self) -> Vec<String> {

@@ -17,7 +17,13 @@ fn comparison(
         None => RunResult::without_figures("bot-failed", "<script>\u{1b}[2J"),
     };
     let results = (0..runs.count()).map(result).collect();
-    Comparison { command: "bot".to_owned(), recordings: vec!["a.csv".to_owned()], results, runs }
+    Comparison {
+        command: "bot".to_owned(),
+        recordings: vec!["a.csv".to_owned()],
+        results,
+        runs,
+        changed_files: None,
+    }
 }
 
 #[test]

@@ -30,6 +30,8 @@ pub(crate) struct Report {
     pub(crate) duration: Millis,
     /// What the bot asked for in vain.
     pub(crate) problems: Vec<Problem>,
+    /// The warning about files that the runs share.
+    pub(crate) changed_files: Option<String>,
 }
 
 impl Report {
@@ -83,6 +85,7 @@ impl Report {
         if self.verdicts.iter().any(|verdict| verdict.is_random) {
             remarks.push(RANDOM_BOT.to_owned());
         }
+        remarks.extend(self.changed_files.clone());
         remarks
     }
 
