@@ -20,6 +20,8 @@ export const S = {
   token: /** @type {string | null} */ (null),
   /** The token belongs to an earlier run of the exchange. */
   isTokenExpired: false,
+  /** The exchange accepts no operator from this address, as behind a container's published port. */
+  isRemoteRejected: false,
   account: sessionStorage.getItem('account') ?? 'demo-a',
   /** The names of all accounts, for the operator. */
   accounts: /** @type {string[]} */ ([]),
@@ -276,6 +278,7 @@ async function logOn() {
       const status = error instanceof ApiError ? error.status : 0;
       // Each start generates a new token.
       S.isTokenExpired = status === 401;
+      S.isRemoteRejected = status === 403;
       if (S.isTokenExpired) forgetToken();
       if (status === 404) S.isOperator = await logOnAs((await admin('accounts'))[0]?.name);
     }

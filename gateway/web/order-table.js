@@ -79,7 +79,7 @@ function write(it, order) {
 
 /** @param {Table} table @param {boolean} isEmpty */
 function drawEmptyState(table, isEmpty) {
-  const who = isEmpty ? `${S.account} ${S.isOperator} ${S.isTokenExpired}` : undefined;
+  const who = isEmpty ? `${S.account} ${S.isOperator} ${S.isTokenExpired} ${S.isRemoteRejected}` : undefined;
   if (table.none?.dataset.who === who) return;
   table.none?.remove();
   table.none = isEmpty ? h('div', { class: 'none', 'data-who': who }, emptyState()) : undefined;
@@ -106,6 +106,9 @@ here, with its status and the reason. Or place a test order.`,
           {},
           `Orders belong to an account, so they need a token. Open the link that the exchange printed \
 ${S.isTokenExpired ? 'when it restarted' : 'when it started'}, or paste the token.`,
+          S.isRemoteRejected
+            ? ' But first start the exchange with OUTCRY_ADMIN_REMOTE=true: it rejects operators from this address.'
+            : '',
         ),
         signIn,
       ];

@@ -9,6 +9,8 @@ services:
     pull_policy: never
     environment:
       OUTCRY_SERVER_LISTEN: 0.0.0.0:8080
+      # The host signs in to the web UI from another address.
+      OUTCRY_ADMIN_REMOTE: "true"
     # Reachable only from this machine.
     ports: ["127.0.0.1:8080:8080"]
     volumes: ["data:/data"]

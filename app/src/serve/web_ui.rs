@@ -6,6 +6,7 @@ use anyhow::Result;
 use config::Config;
 
 use super::demo::generate_token;
+use crate::contact::reachable;
 
 /// The token of the web UI: the configured one or, in a demo, a new one at each start.
 pub(super) fn token(config: &Config, is_demo: bool) -> Result<Option<String>> {
@@ -17,5 +18,5 @@ pub(super) fn token(config: &Config, is_demo: bool) -> Result<Option<String>> {
 
 /// A link that signs in. The token is in the fragment, which reaches no server and no log.
 pub(crate) fn link(address: SocketAddr, token: &str) -> String {
-    format!("page  http://{address}/#token={token}")
+    format!("page  http://{}/#token={token}", reachable(address))
 }
