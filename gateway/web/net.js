@@ -273,7 +273,7 @@ async function logOn() {
   S.isOperator = false;
   if (S.token) {
     try {
-      S.isOperator = await logOnAs(S.account);
+      S.isOperator = await logOnAs(await firstAccount());
     } catch (error) {
       const status = error instanceof ApiError ? error.status : 0;
       // Each start generates a new token.
@@ -284,6 +284,13 @@ async function logOn() {
     }
   }
   emit('who', null);
+}
+
+/** Until the user chooses an account, one that is named `bot` comes before those of the demo. */
+async function firstAccount() {
+  if (sessionStorage.getItem('account') || S.accounts.length) return S.account;
+  const accounts = await admin('accounts');
+  return accounts.some((/** @type {any} */ account) => account.name === 'bot') ? 'bot' : S.account;
 }
 
 export function forgetToken() {
