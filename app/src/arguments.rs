@@ -56,6 +56,20 @@ pub struct Exec {
     pub command: Vec<OsString>,
 }
 
+#[derive(Debug, Subcommand)]
+pub enum RunContainer {
+    /// Ask the host for a container, print the id of its server, and relay its connections until the input ends
+    Open { number: u32 },
+    /// Run the commands of `exec` in this container, until `open` ends
+    Serve { number: u32 },
+    /// Run a command in that container, with this input, output and environment
+    Exec {
+        number: u32,
+        #[arg(last = true, required = true)]
+        command: Vec<OsString>,
+    },
+}
+
 /// Local settings that most commands take.
 #[derive(Debug, Clone, Args)]
 pub struct Settings {

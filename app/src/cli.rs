@@ -10,8 +10,8 @@ use inspect::point_in_time::PointInTime;
 use cli_support::open::path_parser;
 
 use crate::arguments::{
-    Bench, Capture, Cluster, Config, Doctor, Drill, Exec, Instruments, Load, Run, Serve, Simulate,
-    Top,
+    Bench, Capture, Cluster, Config, Doctor, Drill, Exec, Instruments, Load, Run, RunContainer,
+    Serve, Simulate, Top,
 };
 use crate::backtest::Backtest;
 use crate::data_folder::{DataFolder, DataFolderAnd};
@@ -317,6 +317,9 @@ pub enum Command {
     /// Exits with 2 if an input file is malformed.
     #[command(subcommand, hide = true)]
     Bench(Bench),
+    /// Used by --image: give a run a container of its own
+    #[command(subcommand, hide = true)]
+    RunContainer(RunContainer),
 }
 
 #[cfg(test)]

@@ -99,7 +99,12 @@ fn run_in_place(command: Command) -> Result<u8> {
     if let Some(name) = &container.image {
         let signals = signals()?;
         signal_hook::flag::register(signal_hook::consts::SIGHUP, Arc::clone(&signals.stop))?;
-        let ran = image::run(container, name, &signals.stop);
+        let runs = match &command {
+            Command::Certify(_) => image::Runs::OfCertify,
+            Command::Backtest(args) if args.comparison.is_wanted() => image::Runs::OfComparison,
+            _ => image::Runs::One,
+        };
+        let ran = image::run(container, name, runs, &signals.stop);
         return match command {
             Command::Exec(_) => Ok(ran.unwrap_or_else(|error| fail(NOT_ISOLATED, &error))),
             // The engine uses these codes if it cannot start the container.
@@ -164,6 +169,7 @@ fn run(command: Command) -> Result<u8> {
             return Ok(outcry::exec::exec(&args, out)
                 .map_or_else(|(code, error)| fail(code, &error), |()| 0));
         }
+        Command::RunContainer(command) => return image::run_container::run(command),
         Command::Backtest(args) => return backtest::backtest(&args, &signals()?, out),
         Command::Certify(mut args) => {
             outcry::generated::add_traded_symbol(&mut args);

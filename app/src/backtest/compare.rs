@@ -16,6 +16,9 @@ use backtest::comparison::{Comparison, RunResult, Runs};
 use backtest::progress::{RunsBar, notice};
 use backtest::{Outcome, Problem};
 use bot_runner::changed_files::ChangedFiles;
+use bot_runner::isolation::Isolation;
+use bot_runner::process::Environment;
+use bot_runner::run_container::RunContainer;
 use cli_support::text::command_line;
 use history::read::export::escape_formula;
 use protocol::Amount;
@@ -80,8 +83,13 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
         options.comparison.jobs.map_or(cores, usize::from)
     };
     let mut files = ChangedFiles::watch(options.isolation.working_folder());
-    let results = Processes { runs: &runs, folder: folder.path(), running: Vec::new() }
-        .run_all(jobs, stop)?;
+    let results = Processes {
+        isolation: &options.isolation,
+        runs: &runs,
+        folder: folder.path(),
+        running: Vec::new(),
+    }
+    .run_all(jobs, stop)?;
     let recordings = options.markets.market.iter().map(|path| path.display().to_string()).collect();
     let comparison = Comparison {
         command: command_line(&options.command),
@@ -122,10 +130,17 @@ fn convert_recording(options: &Backtest, to: &Path) -> Result<()> {
     Ok(())
 }
 
+struct Running {
+    run: usize,
+    child: Child,
+    _container: Option<RunContainer>,
+}
+
 struct Processes<'a> {
+    isolation: &'a Isolation,
     runs: &'a Runs,
     folder: &'a Path,
-    running: Vec<(usize, Child)>,
+    running: Vec<Running>,
 }
 
 impl Processes<'_> {
@@ -142,7 +157,7 @@ impl Processes<'_> {
                 self.interrupt();
             }
             while !is_stopping && started < count && self.running.len() < jobs {
-                self.running.push((started, self.start(started)?));
+                self.running.push(self.start(started)?);
                 started += 1;
             }
             if self.running.is_empty() {
@@ -150,14 +165,14 @@ impl Processes<'_> {
             }
             bar.show(started - self.running.len());
             thread::sleep(POLL_INTERVAL);
-            let has_ended = |(_, child): &mut (usize, Child)| !matches!(child.try_wait(), Ok(None));
-            for (run, _) in Vec::from_iter(self.running.extract_if(.., has_ended)) {
+            let has_ended = |running: &mut Running| !matches!(running.child.try_wait(), Ok(None));
+            for Running { run, .. } in Vec::from_iter(self.running.extract_if(.., has_ended)) {
                 results[run] = self.take_result(run);
             }
         }
     }
 
-    fn start(&self, run: usize) -> Result<Child> {
+    fn start(&self, run: usize) -> Result<Running> {
         let mut arguments = Vec::from_iter(std::env::args_os().skip(1));
         let end = arguments
             .iter()
@@ -167,12 +182,19 @@ impl Processes<'_> {
         folder.push(self.folder);
         arguments.splice(end..end, [folder, format!("--comparison-run={run}").into()]);
         let output = File::create(output_file(self.folder, run))?;
-        let mut command = Command::new(sdk::this_program());
-        command.args(arguments).envs(self.runs.values(run));
+        arguments.insert(0, sdk::this_program().into());
+        let container = self.isolation.open_container(&Environment::default())?;
+        let words = RunContainer::command(container.as_ref(), arguments);
+        let mut command = Command::new(&words[0]);
+        command.args(&words[1..]).envs(self.runs.values(run));
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         // Only this process gets Ctrl-C. A run would take it and the forwarded signal as two, and leave its bot behind.
         command.process_group(0);
-        command.spawn().context("cannot start a run")
+        Ok(Running {
+            run,
+            child: command.spawn().context("cannot start a run")?,
+            _container: container,
+        })
     }
 
     fn take_result(&self, run: usize) -> RunResult {
@@ -195,7 +217,7 @@ impl Processes<'_> {
     }
 
     fn interrupt(&self) {
-        for (_, child) in &self.running {
+        for Running { child, .. } in &self.running {
             // It may have ended already.
             let _ = kill_process(Pid::from_child(child), Signal::TERM);
         }
@@ -205,7 +227,7 @@ impl Processes<'_> {
 impl Drop for Processes<'_> {
     fn drop(&mut self) {
         self.interrupt();
-        self.running.iter_mut().for_each(|(_, child)| drop(child.wait()));
+        self.running.iter_mut().for_each(|running| drop(running.child.wait()));
     }
 }
 

@@ -100,7 +100,7 @@ pub struct ComparisonFlags {
 }
 
 impl ComparisonFlags {
-    pub(super) fn is_wanted(&self) -> bool {
+    pub fn is_wanted(&self) -> bool {
         !self.vary.is_empty() || self.seeds.is_some() || self.csv.is_some()
     }
 }

@@ -68,7 +68,7 @@ fn is_mounted_file(path: &Path) -> bool {
 }
 
 /// Many images start as root, and then run their bot as another user.
-pub(super) fn share_files_of_run() -> Result<()> {
+pub(crate) fn share_files_of_run() -> Result<()> {
     if !rustix::process::geteuid().is_root() {
         return Ok(());
     }

@@ -10,7 +10,7 @@ mod daemons;
 mod files;
 mod hosts;
 mod publish;
-mod relay;
+pub(crate) mod relay;
 mod target;
 
 use std::collections::BTreeSet;
@@ -33,8 +33,10 @@ use platform::{detach, linux};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::net::unix::pipe;
 
+pub(crate) use self::container::share_files_of_run;
 use self::hosts::{DNS_ADDRESS, Hosts};
 use self::relay::Relay;
+pub(crate) use self::target::exported_addresses;
 use self::target::{Target, Variables};
 use crate::arguments::Exec;
 use crate::trust_files;
@@ -150,7 +152,7 @@ fn isolate(options: &Exec) -> Result<Command> {
         container::trust(&folder, &bundles, &mut command)?;
         // Only `certify` and `backtest` name this file.
         if options.blocked_hosts.is_some() {
-            container::share_files_of_run()?;
+            share_files_of_run()?;
         }
     } else {
         files::mount(&folder, &bundles, &mut command)?;
@@ -184,7 +186,8 @@ fn stay_outside(
 ) -> Result<()> {
     // No demo is started unless the namespaces are allowed.
     let namespace = BufReader::new(channel).lines().next().context("no namespaces")??;
-    let folder = tempfile::Builder::new().prefix("outcry-exec-").tempdir();
+    // The name marks the bot's processes. On simulated time, its random part can be the same in another container.
+    let folder = tempfile::TempDir::with_prefix(format!("outcry-exec-{}-", std::process::id()));
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let target = Target::open(options, folder.path())?;
     let hosts = Hosts::with(&options.access.extra_host);

@@ -110,7 +110,7 @@ impl Relay {
     }
 }
 
-pub(super) async fn accept<F>(listener: TcpListener, serve: impl Fn(TcpStream) -> F)
+pub(crate) async fn accept<F>(listener: TcpListener, serve: impl Fn(TcpStream) -> F)
 where
     F: Future<Output = io::Result<()>> + Send + 'static,
 {
@@ -124,7 +124,7 @@ where
 }
 
 /// A connection that the server resets or refuses is reset for the client too.
-pub(super) async fn carry_unchanged(
+pub(crate) async fn carry_unchanged(
     mut client: TcpStream,
     servers: &[SocketAddr],
 ) -> io::Result<()> {
@@ -182,7 +182,7 @@ fn without_own_origin(request: &[u8], host: &str) -> Vec<u8> {
         .collect()
 }
 
-pub(super) fn listen(address: SocketAddr) -> io::Result<OwnedFd> {
+pub(crate) fn listen(address: SocketAddr) -> io::Result<OwnedFd> {
     let socket = socket_for(address)?;
     net::sockopt::set_socket_reuseaddr(&socket, true)?;
     when_port_is_free(|| Ok(net::bind(&socket, &address)?))?;

@@ -121,6 +121,11 @@ impl Target {
     }
 }
 
+/// The addresses of the exchange that this process's environment names.
+pub(crate) fn exported_addresses() -> BTreeSet<SocketAddr> {
+    ADDRESS_VARIABLES.into_iter().filter_map(|name| address_of(&env::var(name).ok()?)).collect()
+}
+
 fn address_of(url: &str) -> Option<SocketAddr> {
     url.trim_start_matches("http://").to_socket_addrs().ok()?.min_by_key(SocketAddr::is_ipv6)
 }

@@ -80,6 +80,13 @@ impl Engine {
         })
     }
 
+    /// A command that gets neither the input nor Ctrl-C.
+    pub(super) fn in_background(&self) -> Command {
+        let mut command = Command::new(&self.0);
+        command.stdin(Stdio::null()).process_group(0);
+        command
+    }
+
     /// Runs the container to its end, and returns its exit code. With a terminal, Ctrl-C goes into the container.
     pub(super) fn run(
         &self,
@@ -87,6 +94,7 @@ impl Engine {
         container: &str,
         has_terminal: bool,
         stop: &AtomicBool,
+        mut meanwhile: impl FnMut() -> Result<()>,
     ) -> Result<u8> {
         let mut command = Command::new(&self.0);
         if !has_terminal {
@@ -97,14 +105,15 @@ impl Engine {
             }
         }
         let mut client = command.args(words).spawn()?;
+        let mut result = Ok(());
         loop {
             if let Some(status) = client.try_wait()? {
-                return Ok(status.code().unwrap_or(1) as u8);
+                return result.map(|()| status.code().unwrap_or(1) as u8);
             }
-            if stop.load(Ordering::Acquire) {
+            result = result.and_then(|()| meanwhile());
+            if stop.load(Ordering::Acquire) || result.is_err() {
                 // It fails until the container exists, so it is repeated.
-                let mut stopping = Command::new(&self.0);
-                stopping.args(["stop", container]).process_group(0).output()?;
+                self.in_background().args(["stop", container]).output()?;
             }
             thread::sleep(POLL_INTERVAL);
         }

@@ -7,6 +7,7 @@ mod arguments;
 mod engine;
 mod program;
 pub mod results;
+pub mod run_container;
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal};
@@ -20,14 +21,22 @@ use bot_runner::image::ImageFlags;
 use cli_support::text::{command_line, shell_word};
 
 use self::arguments::Arguments;
-use self::engine::Engine;
+use self::engine::{Engine, Image};
 use self::program::{Mount, PROGRAM};
 use self::results::Results;
+use self::run_container::host::Containers;
 
 const CURRENT_FOLDER: &str = "/outcry/current";
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Runs {
+    One,
+    OfComparison,
+    OfCertify,
+}
+
 /// Returns the exit code of the command in the container.
-pub fn run(flags: &ImageFlags, name: &str, stop: &AtomicBool) -> Result<u8> {
+pub fn run(flags: &ImageFlags, name: &str, runs: Runs, stop: &AtomicBool) -> Result<u8> {
     let mut results = Results::new()?;
     let mut arguments = Arguments::of_this_process(&mut results)?;
     let engine = Engine::find(flags.engine.as_deref())?;
@@ -38,37 +47,57 @@ pub fn run(flags: &ImageFlags, name: &str, stop: &AtomicBool) -> Result<u8> {
         results.private_folder(),
     )?;
     arguments.words.push(format!("--host-flags={}", host_flags(flags)).into());
+    arguments.words.extend((runs != Runs::One).then_some("--run-containers".into()));
     if arguments.command.is_empty() || flags.use_entrypoint {
-        let given = &arguments.command;
-        arguments.words.push(format!("--host-command={}", command_line(given)).into());
-        arguments.words.push(format!("--bot-folder={}", image.folder).into());
-        let rest = if given.is_empty() { &image.default_arguments } else { given };
-        arguments.command = [image.entry_point.as_slice(), rest].concat();
+        use_entry_point(&image, &mut arguments);
     }
     ensure!(
         !arguments.command.is_empty(),
         "{name} has no command of its own: give the bot's after `--`"
     );
+    let common = options(flags, &program, &results, &arguments)?;
+    let as_user = |user| [common.clone(), user_options(user, &image), vec![name.into()]].concat();
+    let bot_user = flags.user.as_deref();
+    let mut others =
+        (runs != Runs::One).then(|| Containers::new(&engine, &results, as_user(bot_user)));
     let container = results.name();
     let has_terminal =
         io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
     let mut words = Vec::from(["run", "--rm", "--name", &container].map(OsString::from));
     words.extend(has_terminal.then_some("--tty".into()));
     words.extend((has_terminal || !io::stdin().is_terminal()).then_some("--interactive".into()));
-    words.extend(options(flags, &program, &results, &arguments)?);
-    let user = flags.user.as_ref().unwrap_or(&image.user);
-    if matches!(user.split(':').next(), Some("" | "0" | "root")) {
-        // The entry point may change the user. Without this, not even root can then see what the bot waits for.
-        words.push("--cap-add=SYS_PTRACE".into());
-    }
-    words.push(name.into());
+    words
+        .extend(["--volume".into(), volume(&results.shared_folder(), results::SHARED_FOLDER, "")?]);
+    words.extend(others.as_ref().map(Containers::volume));
+    // Ubuntu shows the waits of a process only to its ancestors and to root, and the bot is no child of `certify`.
+    words.extend(as_user(if runs == Runs::OfCertify { Some("0") } else { bot_user }));
     words.extend(arguments.words.into_iter().chain(["--".into()]).chain(arguments.command));
     notice(&format!("{} {}", engine.name(), without_values(&words)));
-    let code = engine.run(&words, &container, has_terminal, stop)?;
+    let start_others = || others.as_mut().map_or(Ok(()), Containers::start_requested);
+    let code = engine.run(&words, &container, has_terminal, stop, start_others);
+    drop(others);
     results.collect()?;
-    Ok(code)
+    code
 }
 
+fn use_entry_point(image: &Image, arguments: &mut Arguments) {
+    let given = &arguments.command;
+    arguments.words.push(format!("--host-command={}", command_line(given)).into());
+    arguments.words.push(format!("--bot-folder={}", image.folder).into());
+    let rest = if given.is_empty() { &image.default_arguments } else { given };
+    arguments.command = [image.entry_point.as_slice(), rest].concat();
+}
+
+fn user_options(user: Option<&str>, image: &Image) -> Vec<OsString> {
+    let mut words = Vec::from_iter(user.map(|user| format!("--user={user}").into()));
+    if matches!(user.unwrap_or(&image.user).split(':').next(), Some("" | "0" | "root")) {
+        // Without this, not even root can see what a process of another user waits for.
+        words.push("--cap-add=SYS_PTRACE".into());
+    }
+    words
+}
+
+/// The options of every container.
 fn options(
     flags: &ImageFlags,
     program: &[Mount],
@@ -90,7 +119,6 @@ fn options(
     results::write_readable(&resolver_file, "nameserver 127.0.0.1\n")?;
     add("--volume", volume(&resolver_file, "/etc/resolv.conf", ":ro")?);
     add("--volume", volume(&env::current_dir()?, CURRENT_FOLDER, "")?);
-    add("--volume", volume(&results.shared_folder(), results::SHARED_FOLDER, "")?);
     for (source, target) in program.iter().chain(&arguments.outer_inputs) {
         add("--volume", volume(source, target, ":ro")?);
     }
@@ -100,7 +128,6 @@ fn options(
     flags.env_file.iter().for_each(|file| add("--env-file", file.into()));
     flags.env.iter().for_each(|variable| add("--env", variable.into()));
     add("--env", format!("TMPDIR={}", results::TEMPORARY_FOLDER).into());
-    flags.user.iter().for_each(|user| add("--user", user.into()));
     add("--workdir", CURRENT_FOLDER.into());
     add("--entrypoint", PROGRAM.into());
     Ok(words)

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::fs::{File, Permissions};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
@@ -13,6 +15,7 @@ use sdk::this_program;
 
 use crate::problems::Problem;
 use crate::process::Environment;
+use crate::run_container::RunContainer;
 
 /// Programs that have a daemon start their command, and how to isolate a bot with each.
 const LAUNCHERS: [(&[&str], &str); 8] = [
@@ -73,6 +76,9 @@ pub struct Isolation {
     /// Run the bot as `outcry exec` does: Binance's URLs lead to the exchange, and nothing else is reachable
     #[arg(long, group = "isolated", help_heading = "Isolation")]
     pub isolate: bool,
+    /// In the first container of --image: the host starts a container for each run
+    #[arg(long, hide = true)]
+    run_containers: bool,
     #[command(flatten)]
     access: BotAccess,
     /// The result of [`Isolation::check`].
@@ -101,7 +107,7 @@ impl Isolation {
 
     /// Says why only one copy of the bot can run at a time, if that is so.
     pub fn reason_for_one_job(&self) -> Option<&'static str> {
-        if self.is_in_container() {
+        if self.is_in_container() && !self.run_containers {
             Some(
                 "one copy of the bot runs at a time, because all would share this container's ports",
             )
@@ -127,6 +133,18 @@ impl Isolation {
         flags.extend(ca_bundle.iter().map(|it| format!("--ca-bundle={}", it.display())));
         flags.extend(extra_host.iter().map(|host| format!("--extra-host={host}")));
         flags
+    }
+
+    /// Starts a container for a run with this environment, if each run gets one.
+    pub fn open_container(&self, environment: &Environment) -> Result<Option<RunContainer>> {
+        if !self.run_containers {
+            return Ok(None);
+        }
+        // The container may have another user.
+        if let Some(file) = blocked_hosts_file(environment) {
+            File::create(file)?.set_permissions(Permissions::from_mode(0o666))?;
+        }
+        RunContainer::open(environment).map(Some)
     }
 
     pub fn working_folder(&self) -> &Path {

@@ -9,4 +9,5 @@ pub mod image;
 pub mod isolation;
 pub mod problems;
 pub mod process;
+pub mod run_container;
 mod supervisors;

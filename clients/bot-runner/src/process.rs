@@ -49,6 +49,10 @@ impl Environment {
         self.0.iter().rfind(|it| it.0 == name).map(|it| it.1.as_str())
     }
 
+    pub(crate) fn variables(&self) -> impl Iterator<Item = (String, String)> {
+        self.0.iter().cloned()
+    }
+
     pub fn set(&mut self, name: &str, value: &str) {
         self.0.push((name.to_owned(), value.to_owned()));
     }
@@ -78,7 +82,7 @@ impl BotProcess {
     ) -> Result<BotProcess> {
         let (program, arguments) = words.split_first().context("no command")?;
         let mut command = Command::new(program);
-        command.args(arguments).envs(environment.0.iter().cloned());
+        command.args(arguments).envs(environment.variables());
         // The input stays open and empty, as in a terminal. At its end, a bot that reads commands would exit or spin.
         command.stdin(Stdio::piped());
         // Python would otherwise hold back its output, and lose it when it is stopped.

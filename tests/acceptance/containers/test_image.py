@@ -134,3 +134,16 @@ def test_a_file_that_reaches_later_runs_is_named(outcry, call, here):
     comparison = ["backtest", "generated", "--to=2025-01-01T02:00", "--skip-idle", "--vary=PAUSE=1800,3600"]
     for command in [["certify", "--only=calm"], comparison]:
         assert "have changed: state/position.json. " in call(*outcry(*command, *KEYS, "--", "sh", "-c", script))
+
+
+def test_each_run_starts_from_the_files_of_the_image_and_a_restart_keeps_them(outcry, call, here, tmp_path):
+    here.chmod(0o777)
+    count = "echo >> ~/starts; echo >> /tmp/starts; cat ~/starts /tmp/starts | wc -l >> counts.log"
+    bot = ["--jobs=3", *KEYS, "--", "sh", "-c", f"{count}; exec python3 /app/bot.py"]
+    call(*outcry("backtest", "generated", "--to=2025-01-01T02:00", "--skip-idle", "--vary=PAUSE=1800,3600", *bot))
+    assert (here / "counts.log").read_text().split() == ["2", "2"]
+    printed = call(*outcry("certify", "--only=restart", "--clock=simulated", *bot), status=1)
+    assert set((here / "counts.log").read_text().split()) == {"2", "4"}
+    assert not any(text in printed for text in ["at a time", "may differ", "real clock"])
+    assert not list(tmp_path.glob("*.volume"))
+    shutil.rmtree(re.search(r"/tmp/outcry-certify-\w+", printed)[0])

@@ -16,6 +16,7 @@ use bot_runner::clock_control::Uncontrolled;
 use bot_runner::isolation::blocked_hosts;
 use bot_runner::problems::{self, Problem};
 use bot_runner::process::BotProcess;
+use bot_runner::run_container::RunContainer;
 use cli_support::text::one_line;
 use tempfile::TempDir;
 
@@ -55,6 +56,7 @@ const SHARING_ADVICE: &str = "if its copies share a file or a port, use BOT_DIR 
 pub(super) struct Trial<'a> {
     // The bot ends before its exchange does.
     bot: Option<BotProcess>,
+    container: Option<RunContainer>,
     setup: Setup,
     plan: Plan<'a>,
     job: Job<'a>,
@@ -91,8 +93,13 @@ impl<'a> Trial<'a> {
         let patience = plan.timing.patience(options);
         let mut steps = Steps::new(job.scenario, plan.habits, plan.timing.step_timeout(options));
         steps.add_initial_rules(0, &mut setup)?;
+        let container = options.isolation.open_container(&setup.environment)?;
+        for process in container.iter().flat_map(RunContainer::processes) {
+            clock::with_simulation(|simulation| simulation.control.tree.add_root(process));
+        }
         let mut trial = Trial {
             bot: None,
+            container,
             setup,
             plan,
             job,
@@ -128,7 +135,8 @@ impl<'a> Trial<'a> {
 
     fn start_bot(&mut self) -> Result<()> {
         let options = self.plan.options;
-        let command = &options.isolation.command(&options.command, &self.setup.environment)?;
+        let command = options.isolation.command(&options.command, &self.setup.environment)?;
+        let command = &RunContainer::command(self.container.as_ref(), command);
         self.bot = Some(bot::start(command, &self.setup.environment, &self.output)?);
         Ok(())
     }
@@ -139,6 +147,7 @@ impl<'a> Trial<'a> {
         let isolation = &self.plan.options.isolation;
         let words =
             isolation.helper_command(&words, &self.setup.environment, self.bot.is_some())?;
+        let words = RunContainer::command(self.container.as_ref(), words);
         let mut process = bot::start(&words, &self.setup.environment, &output)?;
         process.close_input();
         let end = now() + self.patience;
