@@ -36,3 +36,20 @@ jobs:
       - run: .ci/tools --all
       - run: echo "$HOME/.cache/outcry/bin" >>"$GITHUB_PATH"
       - run: for _ in $(seq ${{ matrix.runs }}); do cargo xtask ${{ matrix.command }}; done
+
+  # Once the files are there, a test that lacks one fails.
+  with-outside-data:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        mode: [rust, acceptance]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: cargo xtask fetch
+      - run: .ci/run ${{ matrix.mode }}

@@ -34,6 +34,7 @@ const USAGE: &str = "\
 usage: cargo xtask <what>
   check [--since COMMIT]       the quick check: format, tidy, the tests that cover the change, and clippy
   test [FILTER]                installs what the tests need, and runs them all
+  fetch [--server URL]         downloads the recordings and schema files without which some tests are skipped
   release                      the fastest binary: built with profile-guided optimization
   package [--target TRIPLE | --program FILE] [wheel|npm|image|deb]
                                builds the named packages, or all, in dist/; from a given static
@@ -93,6 +94,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["check"] => check::run(root, None),
         ["check", "--since", commit] => check::run(root, Some(commit)),
         ["test", arguments @ ..] => testing::all(root, arguments),
+        ["fetch", flags @ ..] => call(Command::new(root.join("tests/data/fetch")).args(flags)),
         ["release"] => release::run(root),
         ["package", "--program", program, kinds @ ..] => {
             package::run(root, Source::Program(program), kinds)
