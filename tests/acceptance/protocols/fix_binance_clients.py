@@ -6,6 +6,7 @@ import select
 import simplefix
 from binance_fix_connector import fix_connector
 from connections import ed25519_key, logon_signature, new_id, open_socket
+from fix_dictionary import validate
 from fix_messages import MESSAGE_TYPES, Message, MessageLog, tag_values
 from support.rest import RECV_WINDOW_MS
 from support.wait import until
@@ -21,6 +22,7 @@ class Session(MessageLog):
     """binance-fix-connector over TLS. At its end, Logout must be answered, and MsgSeqNum must have had no gap."""
 
     def __init__(self, env, port, name, **options):
+        self.port = port
         self.connector = CREATE_SESSION[port](
             api_key=env["KEY_ED"],
             private_key=ed25519_key(env),
@@ -40,6 +42,7 @@ class Session(MessageLog):
         self.take("Logout")
         self.connector.disconnect()
         assert [int(message["MsgSeqNum"]) for message in self.messages] == list(range(1, len(self.messages) + 1))
+        validate(self.messages, self.port)
 
     def build(self, message_type, **fields):
         return append(self.connector.create_fix_message_with_basic_header(MESSAGE_TYPES[message_type]), fields)
@@ -60,6 +63,7 @@ class RawSession(MessageLog):
     def __init__(self, env, port="FIX_OE", comp_id=None):
         super().__init__(self._receive)
         self.env = env
+        self.port = port
         self.comp_id = comp_id or new_id()
         self.sequence_number = 0
         self.socket = open_socket(env[port])
@@ -71,6 +75,7 @@ class RawSession(MessageLog):
 
     def __exit__(self, *_):
         self.socket.close()
+        validate(self.messages, self.port)
 
     def build(self, message_type, **fields):
         self.sequence_number += 1

@@ -9,7 +9,9 @@ import pytest
 from connections import new_id
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from fix_binance_clients import RawSession, Session, append, sending_time
-from fix_messages import TAGS, ExecType, MDEntryType, MDUpdateAction, OrdStatus, OrdType, Side, TimeInForce
+from fix_dictionary import DICTIONARIES, validate
+from fix_messages import TAGS, ExecType, MDEntryType, MDUpdateAction, Message, OrdStatus, OrdType, Side, TimeInForce
+from support.external import schema
 from support.quiet_market import QuietMarket, levels
 from support.spot import PRICE, QUANTITY, SYMBOL, TICK_SIZE
 
@@ -103,6 +105,13 @@ def test_the_logon_response_has_a_uuid_and_microseconds(order_entry):
     logon.expect(MsgSeqNum=1, SenderCompID="SPOT", TargetCompID="BOEA", EncryptMethod=0, HeartBtInt=30)
     assert re.fullmatch(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", logon["UUID"])
     assert re.fullmatch(r"\d{8}-\d\d:\d\d:\d\d\.\d{6}", logon["SendingTime"])
+
+
+@pytest.mark.parametrize("port", ["FIX_OE", "FIX_MD"])
+def test_the_dictionary_that_checks_each_session_finds_a_missing_field(order_entry, port):
+    schema(DICTIONARIES[port])
+    with pytest.raises(AssertionError, match="missing tags"):
+        validate([Message(pair for pair in order_entry.logon.pairs if pair[0] != TAGS["HeartBtInt"])], port)
 
 
 def test_the_instrument_list_has_the_filters_of_exchange_info(market_data, market):
