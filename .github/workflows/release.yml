@@ -25,7 +25,14 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - run: cargo xtask cross && mv dist/arm64/*.whl dist && rm -r dist/arm64
+      - run: cargo xtask cross
+      - name: Name the packages for arm64 apart from those for x86-64
+        working-directory: dist
+        run: |
+          mv arm64/*.whl .
+          mv arm64/outcry outcry-linux-arm64
+          mv arm64/outcry-*-image.tar "outcry-${GITHUB_REF_NAME#v}-image-arm64.tar"
+          rmdir arm64
       - run: cargo xtask package
       - uses: actions/download-artifact@v7
         with:
