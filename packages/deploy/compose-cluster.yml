@@ -1,12 +1,12 @@
 # A three-node cluster on the host network, for trying out replication. In production each node has its own
-# machine: docs/operate/cluster.md. Run these commands in `deploy`; the first three are needed only once:
+# machine: docs/operate/cluster.md. Run these commands in `packages/deploy`; the first three are needed only once:
 #
 #   head -c 32 /dev/urandom > secret.key
 #   sudo chown 65532 secret.key && sudo chmod 400 secret.key
 #   docker compose -f compose-cluster.yml run --rm node1 cluster begin --config /etc/outcry.toml
-#   docker compose -f compose-cluster.yml up
+#   ADMIN_TOKEN=made-up-token docker compose -f compose-cluster.yml up
 #
-# The nodes listen on ports 8081 to 8083.
+# The nodes listen on ports 8081 to 8083. The token is for `outcry cluster status` and the web UI.
 x-node: &node
   image: outcry:0.7.0
   pull_policy: never
@@ -17,6 +17,7 @@ x-node: &node
   stop_grace_period: 60s
   restart: unless-stopped
 x-settings: &settings
+  OUTCRY_ADMIN_TOKEN: ${ADMIN_TOKEN:-}
   OUTCRY_CLUSTER_NODES: 127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103
   OUTCRY_CLUSTER_ADDRESSES: 127.0.0.1:8081,127.0.0.1:8082,127.0.0.1:8083
 
