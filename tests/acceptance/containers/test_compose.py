@@ -3,6 +3,7 @@
 import json
 import shutil
 import subprocess
+import tarfile
 
 import pytest
 from support.commands import run
@@ -11,7 +12,7 @@ from support.paths import ROOT
 from support.skips import skip
 
 FOLDER = ROOT / "packages/deploy"
-VARIABLES = ["BOT_KEY=made-up-key", "BOT_SECRET=made-up-secret"]
+VARIABLES = ["BOT_KEY=made-up-key", "BOT_SECRET=made-up-secret", "ADMIN_TOKEN=made-up-token"]
 
 
 @pytest.fixture(scope="session")
@@ -25,6 +26,31 @@ def compose():
 @pytest.mark.parametrize("file", sorted(path.name for path in FOLDER.glob("compose*.yml")))
 def test_a_file_is_valid(compose, file):
     run("env", "BOT_IMAGE=bot", *VARIABLES, *compose, "--file", FOLDER / file, "config", "--quiet")
+
+
+def test_a_clone_builds_its_demo_and_publishes_it_on_loopback(compose):
+    exchange = json.loads(run(*compose, "config", "--format", "json", cwd=ROOT))["services"]["exchange"]
+    assert exchange["build"]["context"] == str(ROOT)
+    assert [port["host_ip"] for port in exchange["ports"]] == ["127.0.0.1"]
+    assert exchange["environment"]["OUTCRY_ADMIN_REMOTE"] == "true"
+
+
+def test_the_dockerfile_has_the_settings_of_the_packaged_image(binary):
+    with tarfile.open(package(binary, IMAGE)) as image:
+        (manifest,) = json.load(image.extractfile("manifest.json"))
+        config = json.load(image.extractfile(manifest["Config"]))["config"]
+    health = config["Healthcheck"]
+    times = f"--interval={health['Interval'] // 10**9}s --timeout={health['Timeout'] // 10**9}s"
+    assert (ROOT / "Dockerfile").read_text().split("/files/ /\n")[1].splitlines() == [
+        f"USER {config['User']}",
+        f"ENV {' '.join(config['Env'])}",
+        f"EXPOSE {' '.join(config['ExposedPorts'])}",
+        f"VOLUME {' '.join(config['Volumes'])}",
+        f"WORKDIR {config['WorkingDir']}",
+        f"HEALTHCHECK {times} CMD {json.dumps(health['Test'][1:])}",
+        f"ENTRYPOINT {json.dumps(config['Entrypoint'])}",
+        f"CMD {json.dumps(config['Cmd'])}",
+    ]
 
 
 def test_the_settings_of_both_services_fit_together(binary, compose, stand_in, call, tmp_path):
