@@ -4,6 +4,7 @@
 //! host's folders. So the results are written inside, and handed over at the end.
 
 mod arguments;
+mod elf;
 mod engine;
 mod program;
 pub mod results;

@@ -3,9 +3,8 @@
 //! A static build needs nothing. Any other is copied, and the copy names this host's loader and libraries by paths of
 //! their own. So no variable is needed, and the bot keeps the libraries of its image.
 
-use std::ffi::{CStr, OsStr};
+use std::collections::BTreeMap;
 use std::fs;
-use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -13,24 +12,19 @@ use std::process::Command;
 use anyhow::{Context, Result, bail, ensure};
 use platform::process::this_program;
 
+use super::elf;
+
 /// The paths in the container.
 pub(super) const PROGRAM: &str = "/outcry/outcry";
 const LOADER: &str = "/outcry/ld.so";
+const LIBRARY_FOLDER: &str = "/outcry/lib";
 /// Docker's name of each processor, Rust's name, and its number in an ELF file.
 const PROCESSORS: [(&str, &str, u16); 2] = [("amd64", "x86_64", 62), ("arm64", "aarch64", 183)];
-/// The start of a little-endian ELF file of 64 bits.
-const ELF_MAGIC: &[u8] = b"\x7fELF\x02\x01";
-/// The type of the program header that names a dynamic loader.
-const INTERPRETER: u32 = 3;
+/// The library of the simulated clock loads some of these. Those of an older image do not fit this host's C library.
+const C_LIBRARY_PARTS: [&str; 3] = ["libdl.so.2", "libpthread.so.0", "librt.so.1"];
 
 /// A file of the host, and its path in the container.
 pub(super) type Mount = (PathBuf, PathBuf);
-
-struct Headers {
-    machine: u16,
-    /// The offset of the loader's path. A static program has none.
-    loader: Option<usize>,
-}
 
 /// Returns the program and all that it needs. A copy is written to `folder`.
 pub(super) fn mounts(
@@ -55,80 +49,42 @@ pub(super) fn mounts(
             path.display()
         )
     };
-    let headers = headers(&content).filter(|headers| headers.machine == machine);
+    ensure!(elf::machine(&content) == Some(machine), advice());
     let program = fs::canonicalize(&path)?;
-    match headers.with_context(advice)?.loader {
-        None => Ok(vec![(program, PROGRAM.into())]),
-        Some(offset) => with_libraries(&program, content, offset, folder).with_context(advice),
+    if elf::is_static(&content) {
+        return Ok(vec![(program, PROGRAM.into())]);
     }
+    with_libraries(&program, content, folder).with_context(advice)
 }
 
-fn with_libraries(
-    program: &Path,
-    mut content: Vec<u8>,
-    loader_offset: usize,
-    folder: &Path,
-) -> Result<Vec<Mount>> {
-    let loader = CStr::from_bytes_until_nul(content.get(loader_offset..).unwrap_or_default())?;
-    let loader = PathBuf::from(OsStr::from_bytes(loader.to_bytes()));
-    replace_name(&mut content[loader_offset..], LOADER)?;
-    let mut mounts = vec![(fs::canonicalize(&loader)?, LOADER.into())];
-    for ((name, library), letter) in libraries(&loader, program)?.into_iter().zip('a'..) {
-        // The table of the needed names comes before the program's other texts.
-        let entry = format!("\0{name}\0");
-        let offset = content.windows(entry.len()).position(|bytes| bytes == entry.as_bytes());
-        let offset = offset.with_context(|| format!("one of its libraries needs {name}"))?;
-        // It has the length of the shortest name, `libc.so.6`.
-        let target = format!("/outcry/{letter}");
-        replace_name(&mut content[offset + 1..], &target)?;
-        mounts.push((library, target.into()));
-    }
+fn with_libraries(program: &Path, mut content: Vec<u8>, folder: &Path) -> Result<Vec<Mount>> {
+    let loader = elf::redirect(&mut content, LOADER, LIBRARY_FOLDER);
+    let loader = loader.context("its loader cannot be replaced")?;
     let copy = folder.join("outcry");
     fs::write(&copy, content).with_context(|| format!("cannot write {}", copy.display()))?;
     fs::set_permissions(&copy, fs::Permissions::from_mode(0o755))?;
-    mounts.push((copy, PROGRAM.into()));
+    let mut mounts = vec![(copy, PROGRAM.into()), (fs::canonicalize(&loader)?, LOADER.into())];
+    for (name, file) in libraries(&loader, program)? {
+        mounts.push((fs::canonicalize(file)?, Path::new(LIBRARY_FOLDER).join(name)));
+    }
     Ok(mounts)
 }
 
-/// The name and the file of each library, as `ldd` lists them.
-fn libraries(loader: &Path, program: &Path) -> Result<Vec<(String, PathBuf)>> {
+/// By name, the libraries that `ldd` lists, and the other parts of the C library.
+fn libraries(loader: &Path, program: &Path) -> Result<BTreeMap<String, PathBuf>> {
     let output = Command::new(loader).arg("--list").arg(program).env_clear().output()?;
     ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
-    let mut libraries = Vec::new();
+    let mut libraries = BTreeMap::new();
     for line in String::from_utf8_lossy(&output.stdout).lines() {
         if let Some((name, rest)) = line.trim().split_once(" => ")
             && let Some((file, _address)) = rest.rsplit_once(" (")
-            && Path::new(name) != loader
+            && !name.contains('/')
         {
-            libraries.push((name.to_owned(), fs::canonicalize(file)?));
+            libraries.insert(name.to_owned(), PathBuf::from(file));
         }
     }
+    let c_library = libraries.get("libc.so.6").context("it does not use glibc")?;
+    let parts = C_LIBRARY_PARTS.map(|name| (name.to_owned(), c_library.with_file_name(name)));
+    libraries.extend(parts.into_iter().filter(|(_, file)| file.exists()));
     Ok(libraries)
-}
-
-/// Overwrites the zero-terminated text at the start of `bytes`.
-fn replace_name(bytes: &mut [u8], name: &str) -> Result<()> {
-    let old = CStr::from_bytes_until_nul(bytes)?;
-    ensure!(name.len() <= old.count_bytes(), "the name {old:?} is too short to be replaced");
-    bytes[..name.len()].copy_from_slice(name.as_bytes());
-    bytes[name.len()] = 0;
-    Ok(())
-}
-
-fn headers(content: &[u8]) -> Option<Headers> {
-    fn bytes_at<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
-        bytes.get(offset..)?.first_chunk().copied()
-    }
-    content.strip_prefix(ELF_MAGIC)?;
-    let machine = u16::from_le_bytes(bytes_at(content, 18)?);
-    let table = content.get(u64::from_le_bytes(bytes_at(content, 32)?).try_into().ok()?..)?;
-    let header_bytes = usize::from(u16::from_le_bytes(bytes_at(content, 54)?));
-    for index in 0..usize::from(u16::from_le_bytes(bytes_at(content, 56)?)) {
-        let header = table.get(index * header_bytes..)?;
-        if u32::from_le_bytes(bytes_at(header, 0)?) == INTERPRETER {
-            let offset = u64::from_le_bytes(bytes_at(header, 8)?).try_into().ok()?;
-            return Some(Headers { machine, loader: Some(offset) });
-        }
-    }
-    Some(Headers { machine, loader: None })
 }

@@ -98,10 +98,12 @@ def test_an_image_for_another_processor_needs_its_own_program(binary, stand_in, 
 
 
 def test_a_dynamic_program_uses_no_library_of_the_image(outcry, call):
-    """The packaged program is static, so `echo` takes its place."""
-    printed = call(*outcry("exec", "--linux-program=/bin/echo", "--env=LD_DEBUG=files", "--", "true"))
+    """The packaged program is static, so `echo` takes its place. The simulated clock would load libpthread."""
+    variables = ["--env=LD_DEBUG=files", "--env=LD_PRELOAD=libpthread.so.0"]
+    printed = call(*outcry("exec", "--linux-program=/bin/echo", *variables, "--", "true"))
     assert "\nexec --host-flags=" in printed
-    assert re.findall(r"calling init: (\S+)", printed)[-2:] == ["/outcry/ld.so", "/outcry/a"]
+    loaded = re.findall(r"calling init: (\S+)", printed)[-3:]
+    assert loaded == ["/outcry/ld.so", "/outcry/lib/libc.so.6", "/outcry/lib/libpthread.so.0"]
 
 
 def test_arguments_go_to_the_entry_point(outcry, call):
