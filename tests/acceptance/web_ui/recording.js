@@ -82,6 +82,8 @@ async function checkPausedMarket(exchange) {
     await has(page, '.bid', /\d/);
     await has(page, '#intervals [aria-pressed=true]', /^1h$/);
     await has(page, '#profit', /USDT/);
+    await has(page, '#price-source', /^Prices: recorded$/);
+    await isInView(page, '#price-source');
     for (const it of ['#recorded-time', '#played', '#clock-speed', '#synthetic']) await isInView(page, it);
     await picture(page, `recording-${size}-${theme}`);
     await isAccessible(page, `a recording on a ${size}`);
