@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
+use bot_runner::image::MOUNTED_PROGRAM;
 
 use super::hosts::DNS_ADDRESS;
 use super::{daemons, files};
@@ -24,10 +25,13 @@ const FILES_OF_RUN: [(&str, u32); 3] =
     [("SKIP_IDLE_CLOCK", 0o666), ("BOT_DIR", 0o777), ("PEM_ED", 0o644)];
 
 /// Whether this process has no network but loopback, and cannot make namespaces. Those are better where they are
-/// allowed, because each bot then has its own ports.
+/// allowed, because each bot then has its own ports. But they have only one user, and root in an image may start its bot as
+/// another.
 pub(super) fn is_the_isolation() -> bool {
+    let is_root_of_image =
+        rustix::process::geteuid().is_root() && sdk::this_program() == Path::new(MOUNTED_PROGRAM);
     platform::container::outer_interfaces().is_ok_and(|names| names.is_empty())
-        && !platform::linux::may_enter_namespaces()
+        && (is_root_of_image || !platform::linux::may_enter_namespaces())
 }
 
 /// Fails if a bot could leave the container, or could not look up names. Returns the address for the DNS server.

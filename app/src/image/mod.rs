@@ -18,12 +18,12 @@ use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 use backtest::progress::notice;
-use bot_runner::image::ImageFlags;
+use bot_runner::image::{ImageFlags, MOUNTED_PROGRAM};
 use cli_support::text::{command_line, shell_word};
 
 use self::arguments::Arguments;
 use self::engine::{Engine, Image};
-use self::program::{Mount, PROGRAM};
+use self::program::Mount;
 use self::results::Results;
 use self::run_container::host::Containers;
 
@@ -130,7 +130,7 @@ fn options(
     flags.env.iter().for_each(|variable| add("--env", variable.into()));
     add("--env", format!("TMPDIR={}", results::TEMPORARY_FOLDER).into());
     add("--workdir", CURRENT_FOLDER.into());
-    add("--entrypoint", PROGRAM.into());
+    add("--entrypoint", MOUNTED_PROGRAM.into());
     Ok(words)
 }
 

@@ -10,12 +10,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
+use bot_runner::image::MOUNTED_PROGRAM;
 use platform::process::this_program;
 
 use super::elf;
 
 /// The paths in the container.
-pub(super) const PROGRAM: &str = "/outcry/outcry";
 const LOADER: &str = "/outcry/ld.so";
 const LIBRARY_FOLDER: &str = "/outcry/lib";
 /// Docker's name of each processor, Rust's name, and its number in an ELF file.
@@ -52,7 +52,7 @@ pub(super) fn mounts(
     ensure!(elf::machine(&content) == Some(machine), advice());
     let program = fs::canonicalize(&path)?;
     if elf::is_static(&content) {
-        return Ok(vec![(program, PROGRAM.into())]);
+        return Ok(vec![(program, MOUNTED_PROGRAM.into())]);
     }
     with_libraries(&program, content, folder).with_context(advice)
 }
@@ -63,7 +63,8 @@ fn with_libraries(program: &Path, mut content: Vec<u8>, folder: &Path) -> Result
     let copy = folder.join("outcry");
     fs::write(&copy, content).with_context(|| format!("cannot write {}", copy.display()))?;
     fs::set_permissions(&copy, fs::Permissions::from_mode(0o755))?;
-    let mut mounts = vec![(copy, PROGRAM.into()), (fs::canonicalize(&loader)?, LOADER.into())];
+    let mut mounts =
+        vec![(copy, MOUNTED_PROGRAM.into()), (fs::canonicalize(&loader)?, LOADER.into())];
     for (name, file) in libraries(&loader, program)? {
         mounts.push((fs::canonicalize(file)?, Path::new(LIBRARY_FOLDER).join(name)));
     }

@@ -5,6 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 use cli_support::open::path_parser;
 
+/// The path of this program in the container.
+pub const MOUNTED_PROGRAM: &str = "/outcry/outcry";
+
 #[derive(Debug, Clone, Default, Args)]
 pub struct ImageFlags {
     /// Run the bot in a container of this image, which has no network; the default command is the image's own
