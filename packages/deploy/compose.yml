@@ -17,7 +17,6 @@ services:
     # For rings and cursors; Docker's default is 64 MB. They are lost with the container, so do not set
     # log.durability to "memory" here (docs/operate/processes.md, "In containers").
     shm_size: 1g
-    ulimits: { nofile: 65536 }
     stop_grace_period: 60s
     restart: unless-stopped
 
