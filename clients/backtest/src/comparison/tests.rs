@@ -48,7 +48,9 @@ fn a_profit_from_impossible_data_is_marked_and_comes_after_the_others() {
     let rows = comparison.table().rows;
     assert_eq!(Vec::from_iter(rows.iter().map(|row| &*row[0])), ["2", "1", "900", "x"]);
     assert_eq!(rows[2].last().unwrap(), "IMPOSSIBLE DATA");
-    assert_eq!(comparison.csv_rows()[2].last().unwrap(), "true");
+    let csv = comparison.csv_rows();
+    assert_eq!(csv[0].last_chunk().unwrap(), &["impossible_data", "too_large"]);
+    assert_eq!(csv[2].last_chunk().unwrap(), &["true", "false"]);
     assert!(comparison.html().contains("<tr class=\"doubtful\"><th scope=\"row\">A=900"));
 }
 
