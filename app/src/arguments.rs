@@ -59,12 +59,20 @@ pub struct Exec {
 #[derive(Debug, Subcommand)]
 pub enum RunContainer {
     /// Ask the host for a container, print the id of its server, and relay its connections until the input ends
-    Open { number: u32 },
+    Open {
+        /// Number of the container
+        number: u32,
+    },
     /// Run the commands of `exec` in this container, until `open` ends
-    Serve { number: u32 },
+    Serve {
+        /// Number of the container
+        number: u32,
+    },
     /// Run a command in that container, with this input, output and environment
     Exec {
+        /// Number of the container
         number: u32,
+        /// Command and its arguments
         #[arg(last = true, required = true)]
         command: Vec<OsString>,
     },
