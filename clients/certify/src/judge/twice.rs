@@ -6,7 +6,9 @@ use cli_support::text::{count, decimal};
 use protocol::{Amount, Side};
 
 use super::case::{Check, Finding, Outcome};
-use super::control::{Direction, Excess, Horizon, Measure, NO_CONTROL, TIMING_NOISE, longest};
+use super::control::{
+    Direction, Excess, Horizon, Measure, NO_CONTROL, OTHER_FILLS, TIMING_NOISE, longest,
+};
 use super::evidence::Evidence;
 use super::habits::{is_same_order, pause};
 use super::knowledge::{Content, Notice};
@@ -133,7 +135,24 @@ fn too_much_exposure(
     if !was_any_hidden && above_peak(evidence, direction, State::ordered).is_none() {
         return None;
     }
-    above_peak(evidence, direction, State::exposure)
+    let mut excess = above_peak(evidence, direction, State::exposure)?;
+    if !was_any_hidden && is_from_crossed_quotes(evidence, direction, &excess) {
+        excess.doubt = Some(OTHER_FILLS);
+    }
+    Some(excess)
+}
+
+/// A quote that the fault has only delayed can cross the book. A grid is then one level further, without any mistake.
+fn is_from_crossed_quotes(
+    evidence: &Evidence<'_>,
+    Direction { key, side }: Direction<'_>,
+    excess: &Excess,
+) -> bool {
+    let as_taker = |state: &State| state.of(side).filled - state.of(side).passive;
+    let states = evidence.case.controls.iter().flat_map(|control| control.states_of(key));
+    let crossed = as_taker(&excess.state) - states.map(as_taker).max().unwrap_or(0);
+    evidence.case.habits.keeps_inventory
+        && !evidence.comparison.exceeds(key, excess.found - crossed, excess.usual)
 }
 
 /// It points at the last order before the excess.
