@@ -52,6 +52,9 @@ fn each_kind_of_problem_is_listed_with_its_count_and_the_next_step() {
     let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
     let own = server.demo_key("A");
     let mut bot = Bot::new(&server, &own);
+    // This is a hint only for a bot that has placed no order.
+    bot.send("GET", "/api/v3/exchangeInfo").ok();
+    assert!(problems(&server)[0].starts_with(r#""symbol" 1 "if it misses its symbol"#));
     bot.order("1").ok();
     assert_eq!(problems(&server), [""; 0]);
 
@@ -79,7 +82,6 @@ fn each_kind_of_problem_is_listed_with_its_count_and_the_next_step() {
         r#""key" 1 "give it the secret of its key"#,
         r#""stream" 1 "the symbol of a stream must be in lower case"#,
         r#""fill" 1 "subscribe to user data"#,
-        r#""symbol" 1 "if it misses its symbol"#,
     ];
     let found = problems(&server);
     assert_eq!(found.len(), expected.len(), "{found:#?}");
