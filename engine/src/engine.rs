@@ -137,9 +137,9 @@ pub struct Engine {
     pub(crate) closed_client_ids: ClosedClientIds,
     pub(crate) last_order: OrderId,
     pub(crate) last_list: OrderListId,
-    /// Stored time of the last tick; 0 before the first.
+    /// Log time of the last tick; 0 before the first.
     pub(crate) last_tick: Stamp,
-    /// When the next UTC day of stored time begins, in nanoseconds.
+    /// When the next UTC day of log time begins, in nanoseconds.
     day_end: u64,
     pub(crate) sweep: Sweep,
     /// The trigger queue: orders that are due and have not run yet. Ids of closed orders are skipped.
@@ -620,7 +620,7 @@ impl Engine {
         self.sequence
     }
 
-    /// Stored time.
+    /// Log time.
     pub fn now(&self) -> Stamp {
         self.now
     }

@@ -46,7 +46,7 @@ pub struct Session {
     in_flight: u32,
     /// The response to this session's command whose events are being read.
     response: Answer,
-    /// The newest stored time, and the instant at which it was seen.
+    /// The newest log time, and the instant at which it was seen.
     newest: (Stamp, Instant),
     checked: Instant,
     /// Dropped after the readers.
@@ -194,7 +194,7 @@ impl Session {
         Ok(Request(self.slot.sent()))
     }
 
-    /// Returns the exchange's stored time. It follows the system clock, but not when that is set back.
+    /// Returns the exchange's log time. It follows the system clock, but not when that is set back.
     pub fn now(&self) -> Stamp {
         let clock = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let stored = Duration::from_nanos(self.newest.0.0) + self.newest.1.elapsed();

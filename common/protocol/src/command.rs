@@ -101,7 +101,7 @@ part! {
         pub order_notional_max: Amount,
         /// Open orders: per instrument if the limits are set for one instrument, otherwise per account.
         pub open_orders_max: u32,
-        /// Base quantity per instrument and UTC day of stored time: traded + open + the new order.
+        /// Base quantity per instrument and UTC day of log time: traded + open + the new order.
         pub day_quantity_max: Amount,
         /// Maximum distance of a limit price from the last price, as a fraction of it in units of 10^-8.
         pub collar: u64,
@@ -176,7 +176,7 @@ record! { 0x0102, length 34,
 }
 
 record! { 0x0103, length 30,
-    /// Advances stored time: sent 100 ms after a busy frame, and every 1 s when idle. In a recorded market the
+    /// Advances log time: sent 100 ms after a busy frame, and every 1 s when idle. In a recorded market the
     /// player sends the ticks, and the deadline of each tick becomes the current time.
     pub struct Tick {
         pub envelope: Envelope,

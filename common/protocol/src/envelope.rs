@@ -22,7 +22,7 @@ part! {
         /// With `request`, identifies the request at its producer. See [`crate::fix_session`] for FIX.
         pub session: u32,
         pub request: u32,
-        /// A numbered command is rejected once stored time is past this. Before rules version 4 that applies
+        /// A numbered command is rejected once log time is past this. Before rules version 4 that applies
         /// only to order commands.
         pub deadline: Stamp,
     }

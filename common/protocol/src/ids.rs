@@ -39,7 +39,7 @@ id! {
     Sequence(u64)
 }
 id! {
-    /// Stored time: nanoseconds since 1970, UTC.
+    /// Log time: nanoseconds since 1970, UTC.
     Stamp(u64)
 }
 id! {

@@ -54,7 +54,7 @@ pub use words::*;
 pub struct Sequenced<'a> {
     /// Sequence number in the command log, from 1, without gaps.
     pub sequence: Sequence,
-    /// Stored time: when the command's frame was stamped. Never runs backwards.
+    /// Log time: when the command's frame was stamped. Never runs backwards.
     pub stamp: Stamp,
     pub command: &'a Command,
 }

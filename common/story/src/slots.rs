@@ -1,4 +1,4 @@
-//! Conversion between steps and log entries, which tracks stored time and the command numbers of each slot.
+//! Conversion between steps and log entries, which tracks log time and the command numbers of each slot.
 
 use protocol::*;
 use std::collections::BTreeMap;

@@ -21,12 +21,12 @@ pub enum Numbering {
 /// A command that has no stamp or number yet. Only `session` and `request` of its envelope are used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    /// Stored time since the previous step. The addition wraps, so the first step may precede the default start.
+    /// Log time since the previous step. The addition wraps, so the first step may precede the default start.
     pub advance_ns: u64,
     pub node: u8,
     pub slot: u8,
     pub numbering: Numbering,
-    /// The deadline relative to stored time, which may be negative; `None` for no deadline.
+    /// The deadline relative to log time, which may be negative; `None` for no deadline.
     pub deadline_ns: Option<i128>,
     pub command: Command,
 }

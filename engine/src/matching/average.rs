@@ -1,4 +1,4 @@
-//! The volume-weighted average price over the last minutes of stored time (docs/internals/rules.md §9).
+//! The volume-weighted average price over the last minutes of log time (docs/internals/rules.md §9).
 
 use alloc::collections::VecDeque;
 use protocol::instrument::AVERAGE_MINUTES_MAX;

@@ -229,7 +229,7 @@ impl Engine {
         self.change_phase(instrument, InstrumentStatus::VolatilityAuction, out);
     }
 
-    /// Applies the effects of stored time: delistings, calendars, the end of volatility auctions and indicative
+    /// Applies the effects of log time: delistings, calendars, the end of volatility auctions and indicative
     /// prices.
     pub(crate) fn pass_time(&mut self, out: &mut EventBuffer) {
         let before = core::mem::replace(&mut self.last_tick, self.now);

@@ -242,7 +242,7 @@ pub(crate) struct Orders {
     by_owner: Table,
     /// From the log's genesis. Clients choose ids, so they must not be able to predict the hash.
     seed: u64,
-    /// Stored time, and its UTC day.
+    /// Log time, and its UTC day.
     pub(crate) now: Stamp,
     pub(crate) day: u32,
 }

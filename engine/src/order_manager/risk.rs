@@ -6,7 +6,7 @@ use protocol::{AccountId, Amount, InstrumentId, Quantity, SECOND_NS, Stamp};
 
 pub(crate) const DAY_NS: u64 = 86_400 * SECOND_NS;
 
-/// The UTC day of stored time, since 1970.
+/// The UTC day of log time, since 1970.
 pub(crate) fn day_of(now: Stamp) -> u32 {
     u32::try_from(now.0 / DAY_NS).unwrap_or(u32::MAX)
 }

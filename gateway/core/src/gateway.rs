@@ -152,7 +152,7 @@ impl Gateway {
         self.order_threads.iter().map(|thread| thread.lock().pending.len()).sum()
     }
 
-    /// Returns how far stored time is ahead of the exchange's time, in milliseconds. The caller must hold no lock.
+    /// Returns how far log time is ahead of the exchange's time, in milliseconds. The caller must hold no lock.
     pub fn clock_apart_ms(&self) -> i64 {
         if self.options.time == Time::Machine { self.orders(0).link.clock_apart_ms() } else { 0 }
     }

@@ -22,7 +22,7 @@ pub enum TimeUnit {
 }
 
 impl TimeUnit {
-    /// A stored time in this unit.
+    /// A log time in this unit.
     #[inline]
     pub const fn of(self, stamp: Stamp) -> u64 {
         match self {

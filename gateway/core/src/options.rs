@@ -146,7 +146,7 @@ pub struct Options {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Time {
     Machine,
-    /// Stored time, which follows a recording.
+    /// Log time, which follows a recording.
     Recorded {
         /// Every client may also use the system clock for request timestamps.
         own_clock: bool,

@@ -269,7 +269,7 @@ fn collect(gateway: &Gateway, fix_counts: Option<&gateway_fix::metrics::Metrics>
         fix(&mut metrics, counts);
     }
     let apart = gateway.clock_apart_ms() as f64 / 1_000.0;
-    metrics.gauge("clock_apart_seconds", "How far stored time is ahead of the clock", apart);
+    metrics.gauge("clock_apart_seconds", "How far log time is ahead of the clock", apart);
     metrics.gauge(
         "pending_requests",
         "Requests that wait for their command",

@@ -79,7 +79,7 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
                 errors.iter().chain(warnings).for_each(|problem| json.text(problem));
             });
         }
-        // After the clock was set back, the gap to stored time shrinks by 5 ms a second.
+        // After the clock was set back, the gap to log time shrinks by 5 ms a second.
         if apart != 0 {
             json.number_field("clockApartMs", apart);
         }

@@ -597,7 +597,7 @@ impl Mirrors {
         Ok(())
     }
 
-    /// Advances the stored time of a recorded market to `time`.
+    /// Advances the log time of a recorded market to `time`.
     pub(crate) fn tick(&mut self, time: Stamp) -> Result<()> {
         let origin = Origin { number: 0, ..self.slot.origin() };
         let tick = Tick { envelope: Envelope { origin, deadline: time, ..Envelope::INTERNAL } };

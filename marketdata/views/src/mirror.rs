@@ -5,7 +5,7 @@ use protocol::instrument::Symbol;
 use protocol::mirror::{ClockAction, WithdrawalReason};
 use protocol::{Amount, MILLISECOND_NS, Price, SCALE, SECOND_NS, Stamp, UpdateId};
 
-/// Metrics of how closely a mirror matches its source. Durations are in stored time, from its first book on.
+/// Metrics of how closely a mirror matches its source. Durations are in log time, from its first book on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Fidelity {
     pub symbol: Symbol,

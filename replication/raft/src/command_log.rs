@@ -218,7 +218,7 @@ impl CommandLog {
     pub(crate) fn append_commands(&mut self, records: &[u8], count: u32, term: u64, stamp: u64) {
         let tail = self.writer.tail();
         assert!(count > 0 && !records.is_empty(), "a frame of commands has some");
-        assert!(stamp >= tail.stamp, "stored time would run backwards");
+        assert!(stamp >= tail.stamp, "log time would run backwards");
         let meta = commands_after(tail.sequence, count, term, stamp);
         self.writer.append(&meta, records);
     }
@@ -226,7 +226,7 @@ impl CommandLog {
     /// Appends a tick as the next frame.
     pub(crate) fn append_tick(&mut self, term: u64, stamp: u64) {
         let tail = self.writer.tail();
-        assert!(stamp >= tail.stamp, "stored time would run backwards");
+        assert!(stamp >= tail.stamp, "log time would run backwards");
         let meta = commands_after(tail.sequence, 1, term, stamp);
         self.writer.append(&meta, &self.tick);
     }
@@ -235,7 +235,7 @@ impl CommandLog {
     pub(crate) fn append(&mut self, meta: &FrameMeta, payload: &[u8]) {
         let tail = self.writer.tail();
         assert_eq!(meta.first_sequence, tail.sequence + 1, "a frame follows the one before it");
-        assert!(meta.stamp >= tail.stamp, "stored time would run backwards");
+        assert!(meta.stamp >= tail.stamp, "log time would run backwards");
         assert!(meta.term >= tail.term, "a later frame has no earlier term");
         self.writer.append(meta, payload);
     }

@@ -35,7 +35,7 @@
 //! Any line may end with the fields of the command's envelope:
 //! ```text
 //! slot=1 | slot=NODE.SLOT     number=again|skip|stale | number=INCARNATION.NUMBER
-//! session=3 request=17        deadline=-1ms: from stored time on
+//! session=3 request=17        deadline=-1ms: from log time on
 //! ```
 
 mod fix;
@@ -67,7 +67,7 @@ pub struct StoryParser {
     automatic: u64,
     /// Time added by `time` lines since the last command.
     advance_ns: u64,
-    /// Stored time of the last command.
+    /// Log time of the last command.
     now: Stamp,
     has_begun: bool,
 }
@@ -104,7 +104,7 @@ impl StoryParser {
         }
     }
 
-    /// Stored time of the last command.
+    /// Log time of the last command.
     pub(crate) fn now(&self) -> Stamp {
         self.now
     }

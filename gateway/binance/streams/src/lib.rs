@@ -1,7 +1,7 @@
 //! The market-data publisher of Binance's streams: subscriptions, and the messages of spot and futures over WebSocket
 //! and Server-Sent Events. It knows nothing of orders or requests.
 //!
-//! [`Streams`] is plain data that the view thread updates. It follows the event log in stored time, so every node
+//! [`Streams`] is plain data that the view thread updates. It follows the event log in log time, so every node
 //! sends the same bytes; it reads no clock and never blocks. A stream without subscribers costs nothing:
 //! nothing is encoded and no change is kept.
 

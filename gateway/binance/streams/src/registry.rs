@@ -68,7 +68,7 @@ pub struct TooManyStreams;
 #[derive(Debug)]
 pub struct Streams {
     streams_max: usize,
-    /// Stored time of the newest command.
+    /// Log time of the newest command.
     pub(super) now: Stamp,
     /// The time of the instruments whose trades are ahead of `now`.
     ahead: BTreeMap<InstrumentId, Stamp>,

@@ -12,7 +12,7 @@ use super::payload::{self, Top};
 use super::sbe_stream::{Output, SbeStream};
 use super::subscribers::{Publisher, Subscribers};
 
-/// The maximum number of closed candles that a stream sends when stored time jumps. Older ones are skipped.
+/// The maximum number of closed candles that a stream sends when log time jumps. Older ones are skipped.
 const CLOSED_CANDLES_MAX: usize = 1_000;
 /// How often the current candle of a contract is sent.
 const CONTRACT_CANDLE_STEP_NS: u64 = 250 * MILLISECOND_NS;

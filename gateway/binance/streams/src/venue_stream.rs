@@ -1,6 +1,6 @@
 //! One stream over all venues that have a symbol: its imbalances, its consolidated book, or its mirror.
 //!
-//! Our own book changes in stored time, and other venues' books in the feed's time. A message about one venue
+//! Our own book changes in log time, and other venues' books in the feed's time. A message about one venue
 //! follows that venue's time; the consolidated book follows both.
 
 use std::collections::BTreeSet;

@@ -50,7 +50,7 @@ pub trait Link: EventLink {
     /// not meaningful.
     fn origin(&self) -> Origin;
 
-    /// Returns how far stored time is ahead of the system clock, in milliseconds; negative if it is behind.
+    /// Returns how far log time is ahead of the system clock, in milliseconds; negative if it is behind.
     fn clock_apart_ms(&self) -> i64;
 }
 
