@@ -26,8 +26,7 @@ impl RunContainer {
         let mut command = Command::new(this_program());
         command.args(["run-container", "open", &number]).envs(environment.variables());
         // It waits for the engine in real time.
-        let (clock_library, _) = platform::virtual_clock::preloading("".as_ref());
-        command.env_remove(clock_library);
+        command.env_remove(platform::virtual_clock::PRELOAD_VARIABLE);
         let relay =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0).spawn()?;
         let mut container = RunContainer { number, relay, server: 0 };

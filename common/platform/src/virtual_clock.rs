@@ -51,10 +51,13 @@ pub struct Usage {
     pub has_timerfd: bool,
 }
 
+/// The environment variable with the libraries that a program loads first.
+pub const PRELOAD_VARIABLE: &str = "LD_PRELOAD";
+
 /// The environment variable that loads a library before those that it names already.
 pub fn preloading(library: &Path) -> (&'static str, String) {
-    let others = env::var("LD_PRELOAD").map(|it| format!(":{it}")).unwrap_or_default();
-    ("LD_PRELOAD", format!("{}{others}", library.display()))
+    let others = env::var(PRELOAD_VARIABLE).map(|it| format!(":{it}")).unwrap_or_default();
+    (PRELOAD_VARIABLE, format!("{}{others}", library.display()))
 }
 
 impl VirtualClock {
