@@ -314,13 +314,19 @@ mod tests {
     #[test]
     fn threads_never_share_a_slot() {
         let (slots, _folder) = slots();
+        let taken = std::sync::Mutex::new(std::collections::BTreeSet::new());
         std::thread::scope(|scope| {
             for _ in 0..4 {
                 scope.spawn(|| {
                     for _ in 0..2000 {
                         let held = [slots.claim(1).unwrap(), slots.claim(2).unwrap()];
-                        assert_ne!(held[0].number(), held[1].number());
+                        for slot in &held {
+                            assert!(taken.lock().unwrap().insert(slot.number()), "claimed twice");
+                        }
                         held[0].set_position(7, 7, 7);
+                        for slot in &held {
+                            taken.lock().unwrap().remove(&slot.number());
+                        }
                     }
                 });
             }
