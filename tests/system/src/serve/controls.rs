@@ -264,12 +264,19 @@ fn a_connection_that_ends_takes_its_orders_along() {
     place(&mut socket);
     socket.try_send(Message::Close(None)).unwrap();
     until_open(&mut trader, 0);
-    // Requested in the URL, then disabled at logon.
-    let (_, mut socket) = logged_on(Some(false), "/ws-api/v3?cancelOnDisconnect=true");
-    let rejected = Socket::try_open(&server.ws, "/ws-api/v3?cancelOnDisconnect=yes");
-    assert!(rejected.is_err_and(|it| it.starts_with("400")));
-    drop(socket.call("ping", &json!({})));
     let all = trader.call("GET", "/api/v3/allOrders", &[("symbol", "LTCUSDT")]).ok();
     assert!(rows(&all).iter().all(|order| order["status"] == "CANCELED"), "{all}");
+    let rejected = Socket::try_open(&server.ws, "/ws-api/v3?cancelOnDisconnect=yes");
+    assert!(rejected.is_err_and(|it| it.starts_with("400")));
+    // Requested in the URL, then disabled at logon.
+    let (_, mut socket) = logged_on(Some(false), "/ws-api/v3?cancelOnDisconnect=true");
+    place(&mut socket);
+    drop(socket);
+    until("the connection has ended", || {
+        super::http::Http::new(&server.http).get("/metrics").text.contains("\noutcry_connections 0")
+    });
+    // A cancel would be executed before this order.
+    trader.limit("LTCUSDT", "BUY", "1", "90").ok();
+    assert_eq!(open(&mut trader), 2);
     server.stop();
 }
