@@ -13,7 +13,6 @@ x-node: &node
   command: serve --config /etc/outcry.toml
   network_mode: host
   shm_size: 1g
-  ulimits: { nofile: 65536 }
   stop_grace_period: 60s
   restart: unless-stopped
 x-settings: &settings
