@@ -289,9 +289,12 @@ pub enum Drill {
 #[derive(Debug, Args)]
 pub struct Load {
     /// File with addresses and API keys: the `demo.env` of a running `serve --demo`; default: that of
-    /// the newest run here
+    /// the running demo
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub env: Option<PathBuf>,
+    /// Folder of a running demo, in place of --env
+    #[arg(long, value_name = "DIR", value_parser = path_parser(), conflicts_with = "env")]
+    pub data: Option<PathBuf>,
     /// API through which the orders are sent: `sbe` is the WebSocket API with responses in SBE; `fix` and
     /// `fix-sbe` use FIX_OE of that file
     #[arg(long, default_value = "websocket", value_parser = ["websocket", "sbe", "fix", "fix-sbe"])]
@@ -351,10 +354,13 @@ pub struct Top {
     /// Print in one line whether the exchange is ready; exit with 1 if it is not
     #[arg(long)]
     pub ready: bool,
-    /// demo.env file with the address and admin token; default: that of a demo or demo cluster in
-    /// the current folder. Without one, the token is read from OUTCRY_ADMIN_TOKEN
+    /// demo.env file with the address and admin token; default: that of the running demo.
+    /// Without one, the token is read from OUTCRY_ADMIN_TOKEN
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub env: Option<PathBuf>,
+    /// Folder of a running demo, in place of --env
+    #[arg(long, value_name = "DIR", value_parser = path_parser(), conflicts_with = "env")]
+    pub data: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket}
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use cli_support::open::Variables;
 use config::Names;
 use config::local::Local;
@@ -15,6 +15,7 @@ use serde_json::Value;
 use crate::arguments::{CLUSTER_DEMO_ENV, Settings};
 use crate::commands::load_with_names;
 use crate::data_folder;
+use crate::running::{self, Kind, RunningExchange};
 
 /// Longer than any admin route waits before it responds.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -38,14 +39,14 @@ impl AdminClient {
             let nodes = local.gateway.addresses.iter().map(|it| base_of(it, local)).collect();
             return Ok(AdminClient { bases: vec![base], nodes, token });
         }
-        let file = match config.is_given("data.directory") {
-            true => local.data_directory.join("demo.env"),
-            false => demo_file([CLUSTER_DEMO_ENV.into(), demo_env()]),
+        let file = if config.is_given("data.directory") {
+            named_demo(&local.data_directory)?
+        } else if is_named {
+            demo_at(&base)
+        } else {
+            find_demo(Kind::DemoCluster)
         };
-        let variables = Variables::read(&file).ok().context(
-            "the admin API is off: set admin.token, name the node's configuration with --config, or name the \
-             folder of a demo with --data",
-        )?;
+        let variables = Variables::read(&file).ok().with_context(|| no_demo_text(&file))?;
         let nodes = demo_bases(&variables);
         let bases = if is_named { vec![base] } else { nodes.clone() };
         Ok(AdminClient { bases, nodes, token: variables.need("ADMIN_TOKEN")?.to_owned() })
@@ -91,6 +92,10 @@ impl AdminClient {
             Rest::new(base).with_token(&self.token).with_timeout(TIMEOUT).admin(method, path, body);
         let response = sent.with_context(|| format!("the request to {base} failed"))?;
         let body = response.json().context("the response is not JSON")?;
+        ensure!(
+            response.status != 401,
+            "the exchange on {base} has another admin token: name its folder with --data, or its configuration with --config"
+        );
         ensure!(response.status == 200, "{}", body["msg"].as_str().unwrap_or(&response.text()));
         Ok(body)
     }
@@ -104,6 +109,9 @@ impl AdminClient {
             None if self.nodes.len() > 1 => anyhow!(
                 "no node responds on {tried}: all nodes are down, and nobody trades; start them"
             ),
+            None if self.nodes.len() == 1 => anyhow!(
+                "no node responds on {tried}: start the exchange again, as with `outcry serve --demo`"
+            ),
             None => anyhow!(
                 "no node responds on {tried}: start it, or ask another node. If all are down, nobody trades"
             ),
@@ -111,18 +119,62 @@ impl AdminClient {
     }
 }
 
-/// The first of these `demo.env` files whose exchange runs; else the first that exists, or the first.
-pub(crate) fn demo_file([first, second]: [PathBuf; 2]) -> PathBuf {
-    let runs = |file: &Path| {
-        Variables::read(file).is_ok_and(|it| demo_bases(&it).iter().any(|it| is_alive(it)))
+fn no_demo_text(file: &Path) -> String {
+    let folder = file.parent().unwrap_or(file).display();
+    let advice = match running::exchanges(Kind::DemoCluster).first() {
+        Some(other) if other.demo_env().exists() => {
+            format!("for the running one, use {}", running::data_flag(&other.folder))
+        }
+        _ => "start one with `outcry serve --demo`".to_owned(),
     };
-    let is_second = second.exists() && (!first.exists() || !runs(&first) && runs(&second));
-    if is_second { second } else { first }
+    format!(
+        "there is no demo in {folder}: {advice}. For another exchange, set admin.token, and name its configuration with --config"
+    )
 }
 
-/// The file to which the newest `serve --demo` in this folder wrote its addresses and keys.
-pub(crate) fn demo_env() -> PathBuf {
-    data_folder::newest().join("demo.env")
+fn bases_in(file: &Path) -> Vec<String> {
+    Variables::read(file).map(|variables| demo_bases(&variables)).unwrap_or_default()
+}
+
+/// The `demo.env` of a running demo. If none runs, it is the default file, which may not exist.
+pub(crate) fn find_demo(preferred: Kind) -> PathBuf {
+    let mut demos = running::exchanges(preferred);
+    demos.retain(|exchange| exchange.demo_env().exists());
+    running::choose(&demos).map_or_else(default_demo, RunningExchange::demo_env)
+}
+
+/// Like [`find_demo`], for the demo with this URL.
+pub(crate) fn demo_at(base: &str) -> PathBuf {
+    running_at(base).map_or_else(default_demo, |demo| demo.demo_env())
+}
+
+fn running_at(base: &str) -> Option<RunningExchange> {
+    let base = base.trim_end_matches('/').replacen("https:", "http:", 1);
+    let exchanges = running::exchanges(Kind::SingleNode);
+    exchanges.into_iter().find(|exchange| bases_in(&exchange.demo_env()).contains(&base))
+}
+
+fn default_demo() -> PathBuf {
+    let single = data_folder::newest().join("demo.env");
+    let cluster = PathBuf::from(CLUSTER_DEMO_ENV);
+    if cluster.exists() && first_alive(&bases_in(&single)).is_none() { cluster } else { single }
+}
+
+/// The `demo.env` in this folder. Errors: another demo has taken its port, and would reject its token and its keys.
+pub(crate) fn named_demo(folder: &Path) -> Result<PathBuf> {
+    let file = folder.join("demo.env");
+    let is_stopped = folder.join("node").exists() && !store::Lock::is_held(folder);
+    if is_stopped
+        && let Some(base) = bases_in(&file).first()
+        && let Some(other) = running_at(base)
+    {
+        let flag = running::data_flag(&other.folder);
+        bail!(
+            "the demo in {} is stopped, and another one runs on {base}: use {flag}",
+            folder.display()
+        );
+    }
+    Ok(file)
 }
 
 /// The addresses of a demo's nodes, by number.

@@ -1,4 +1,4 @@
-//! The data folder that a command works on: the one that is named, or else that of the newest run.
+//! The data folder that a command works on: the one that is named, that of the running exchange, or that of the newest run.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,6 +9,8 @@ use clap::Args;
 use cli_support::open::path_parser;
 use tracing::info;
 
+use crate::running::{self, Kind, RunningExchange};
+
 /// Where `serve` keeps its data by default. A recorded market takes the next free one of `-2`, `-3` and so on.
 const DEFAULT: &str = "outcry-data";
 /// Files that a start or a running exchange writes.
@@ -17,7 +19,7 @@ const WRITTEN: [&str; 3] = ["node", "demo.env", "log/durable"];
 /// A data folder, named by position or with `--data`.
 #[derive(Debug, Clone, Args)]
 pub struct DataFolder {
-    /// Data folder; default: that of the newest run here, ./outcry-data or ./outcry-data-N
+    /// Data folder; default: that of the running exchange, or of the newest run here
     #[arg(value_name = "DATA", value_parser = path_parser())]
     folder: Option<PathBuf>,
     /// The same as DATA
@@ -27,6 +29,11 @@ pub struct DataFolder {
 
 impl DataFolder {
     pub fn path(self) -> PathBuf {
+        self.folder.or(self.data).unwrap_or_else(find)
+    }
+
+    /// For a command that changes the folder, which it cannot do while the exchange runs.
+    pub fn path_to_change(self) -> PathBuf {
         self.folder.or(self.data).unwrap_or_else(newest)
     }
 }
@@ -38,7 +45,7 @@ impl DataFolder {
 pub struct DataFolderAnd {
     #[arg(required = true, value_parser = path_parser())]
     arguments: Vec<PathBuf>,
-    /// The same as DATA; default: that of the newest run here, ./outcry-data or ./outcry-data-N
+    /// The same as DATA; default: that of the running exchange, or of the newest run here
     #[arg(long, value_name = "DIR", value_parser = path_parser())]
     data: Option<PathBuf>,
 }
@@ -47,11 +54,29 @@ impl DataFolderAnd {
     /// Returns the folder and the other argument.
     pub fn split(self) -> Result<(PathBuf, PathBuf)> {
         match (&self.arguments[..], self.data) {
-            ([other], data) => Ok((data.unwrap_or_else(newest), other.clone())),
+            ([other], data) => Ok((data.unwrap_or_else(find), other.clone())),
             ([folder, other], None) => Ok((folder.clone(), other.clone())),
             _ => bail!("too many arguments: name the data folder once, and see --help"),
         }
     }
+}
+
+/// The folder for a command that reads logs. A stopped run in the working directory comes before an exchange elsewhere,
+/// because a script that makes its backup must not get the data of another exchange.
+pub(crate) fn find() -> PathBuf {
+    let mut exchanges = running::exchanges(Kind::SingleNode);
+    // For these commands, `--data` is the folder of one node.
+    exchanges.iter_mut().for_each(|exchange| exchange.folder.clone_from(&exchange.data));
+    let stopped = newest_in(Path::new("."));
+    if let Some(elsewhere) = exchanges.first()
+        && !exchanges.iter().any(RunningExchange::is_here)
+        && stopped.exists()
+    {
+        let flag = running::data_flag(&elsewhere.data);
+        info!("using {}; for the exchange that runs elsewhere, add {flag}", stopped.display());
+        return stopped;
+    }
+    running::choose(&exchanges).map_or_else(newest, |exchange| exchange.data.clone())
 }
 
 /// Returns the default data folder that was written last. It names the folder if that is not the usual one.

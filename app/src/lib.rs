@@ -28,6 +28,7 @@ pub mod repair_clock;
 pub mod report;
 mod report_check;
 pub mod report_query;
+mod running;
 mod scenario_rules;
 pub mod serve;
 pub mod snapshot_state;

@@ -212,7 +212,9 @@ fn run(command: Command) -> Result<u8> {
             copies::backup(&data, &to, out).map(|()| true)?
         }
         Command::Restore { from, to } => copies::restore(&from, &to, out).map(|()| true)?,
-        Command::Unarchive { data } => copies::unarchive(&data.path(), out).map(|()| true)?,
+        Command::Unarchive { data } => {
+            copies::unarchive(&data.path_to_change(), out).map(|()| true)?
+        }
         Command::Explain { data, all, json } => {
             let (data, order) = data.split()?;
             let (data, options) = (bundle::open(&data)?, ExplainOptions { all, json });
@@ -221,9 +223,11 @@ fn run(command: Command) -> Result<u8> {
         }
         Command::Verify { data, url } => outcry::verify::verify(&data.path(), url.as_deref(), out)?,
         Command::Repair { data, clock: false } => {
-            repair::repair(&data.path(), out).map(|()| true)?
+            repair::repair(&data.path_to_change(), out).map(|()| true)?
         }
-        Command::Repair { data, clock: true } => repair_clock(&data.path(), out).map(|()| true)?,
+        Command::Repair { data, clock: true } => {
+            repair_clock(&data.path_to_change(), out).map(|()| true)?
+        }
         Command::Clean { shared_memory } => repair::clean(&shared_memory, out).map(|()| true)?,
         Command::Inspect { data } => {
             verify::inspect(bundle::open(&data.path())?.folder(), out).map(|()| true)?

@@ -43,7 +43,7 @@ pub struct Report {
 /// Where the report is.
 #[derive(Debug, Args)]
 struct From {
-    /// Data folder; default: that of the newest run here, ./outcry-data or ./outcry-data-N
+    /// Data folder; default: that of the running exchange, or of the newest run here
     #[arg(long, value_name = "DIR", value_parser = path_parser())]
     data: Option<PathBuf>,
     /// Database URL, in the format of the setting `report.url`; default: report.db in the data
@@ -56,7 +56,8 @@ struct From {
 impl From {
     /// A database is compared with the log of its data folder, unless only `--database` names it.
     fn report(&self) -> Result<Target> {
-        let data = self.data.clone().unwrap_or_else(data_folder::newest);
+        let find = if self.url.is_empty() { data_folder::find } else { data_folder::newest };
+        let data = self.data.clone().unwrap_or_else(find);
         let target = Target::parse(&self.url, &data, None)?;
         if (self.url.is_empty() || self.data.is_some())
             && let Ok(folder) = Folder::open(&data)

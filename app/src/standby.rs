@@ -55,7 +55,7 @@ pub fn run(command: Standby, out: &mut dyn Write) -> Result<()> {
     match command {
         Standby::Status(settings) => status(&settings, out),
         Standby::Promote { force, settings } => promote(&settings, force, out),
-        Standby::Rejoin { data, of } => rejoin(&data.path(), &of, out),
+        Standby::Rejoin { data, of } => rejoin(&data.path_to_change(), &of, out),
     }
 }
 

@@ -12,7 +12,8 @@ use sdk::Rest;
 use top::ExchangeAddress;
 
 use crate::arguments;
-use crate::contact::{demo_bases, demo_env, demo_file, first_alive};
+use crate::contact::{demo_at, demo_bases, find_demo, first_alive, named_demo};
+use crate::running::Kind;
 
 /// The variable with the admin token, used if no file has it. It is the same as the server's setting.
 const TOKEN: &str = "OUTCRY_ADMIN_TOKEN";
@@ -53,10 +54,12 @@ fn ready(base: &str, out: &mut dyn Write) -> io::Result<bool> {
 /// Finds the address and the token. A file's token is sent only to that file's exchange, unless the user
 /// named the file with `--env`.
 fn find_target(args: &arguments::Top) -> Result<ExchangeAddress> {
-    let file = args
-        .env
-        .clone()
-        .unwrap_or_else(|| demo_file([demo_env(), arguments::CLUSTER_DEMO_ENV.into()]));
+    let file = match (&args.env, &args.data, &args.url) {
+        (Some(file), ..) => file.clone(),
+        (None, Some(folder), _) => named_demo(folder)?,
+        (None, None, Some(url)) => demo_at(url),
+        (None, None, None) => find_demo(Kind::SingleNode),
+    };
     let variables = Variables::read(&file);
     let (values, url) = match (variables, &args.url) {
         (Ok(values), url) => (Some(values), url.clone()),
@@ -64,7 +67,7 @@ fn find_target(args: &arguments::Top) -> Result<ExchangeAddress> {
         (Err(error), _) => {
             let file = file.display();
             return Err(error.context(format!(
-                "{file}: name a running exchange with --url, or the demo.env of one with --env"
+                "{file}: start `outcry serve --demo`, or name a running exchange with --url or --env"
             )));
         }
     };
@@ -103,6 +106,7 @@ mod tests {
                 trust: arguments::Trust::default(),
                 url: url.map(str::to_owned),
                 env: env.map(Into::into),
+                data: None,
                 ready: false,
             })
         };

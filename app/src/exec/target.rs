@@ -18,7 +18,8 @@ use tempfile::TempDir;
 
 use crate::arguments::Exec;
 use crate::commands::load;
-use crate::contact::reachable;
+use crate::contact::{named_demo, reachable};
+use crate::running::EXEC_MEMORY_PREFIX;
 
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -145,14 +146,14 @@ fn of_url(url: &str) -> Result<Variables> {
 }
 
 fn of_demo(data: &Path) -> Result<Variables> {
-    let file = data.join("demo.env");
+    let file = named_demo(data)?;
     let read = cli_support::open::Variables::read(&file);
     Ok(read.with_context(|| file.display().to_string())?.values)
 }
 
 fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     let settings = &options.settings;
-    let (data, memory) = (folder.join("data"), platform::memory_folder("outcry-exec-")?);
+    let (data, memory) = (folder.join("data"), platform::memory_folder(EXEC_MEMORY_PREFIX)?);
     let mut command = Command::new(this_program());
     command.args(["serve", "--demo", "--listen", "127.0.0.1:0", "--data"]).arg(&data);
     let own = [

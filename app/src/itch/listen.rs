@@ -12,8 +12,8 @@ use tracing::{info, warn};
 
 use super::args::Listen;
 use super::{addresses, print};
-use crate::arguments::CLUSTER_DEMO_ENV;
-use crate::contact::{demo_env, demo_file};
+use crate::contact::{find_demo, named_demo};
+use crate::running::Kind;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Heartbeats come every second, so this much silence gets a warning.
@@ -78,10 +78,10 @@ fn find_addresses(args: &Listen) -> Result<Addresses> {
         return Ok(Addresses { groups, interface: args.interface, requests, snapshots });
     }
     let file = match &args.data {
-        Some(data) => data.join("demo.env"),
+        Some(data) => named_demo(data)?,
         None => match addresses::read(|name| std::env::var(name).ok())? {
             Some(addresses) => return Ok(addresses),
-            None => demo_file([demo_env(), CLUSTER_DEMO_ENV.into()]),
+            None => find_demo(Kind::SingleNode),
         },
     };
     let variables = Variables::read(&file).with_context(|| {

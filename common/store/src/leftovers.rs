@@ -34,12 +34,15 @@ pub(crate) fn write_owner_file(home: &Path, data: &Path) -> std::io::Result<()> 
     fs::write(home.join(OWNER_NAME), signature)
 }
 
+/// The data folder to which a folder in shared memory belongs.
+pub fn owner_of(home: &Path) -> Option<PathBuf> {
+    let signature = fs::read_to_string(home.join(OWNER_NAME)).ok()?;
+    Some(signature.split_once(' ')?.1.into())
+}
+
 /// Whether the folder belongs to another data folder with the same log, of which `data` is a copy or a backup.
 pub fn belongs_to_another(home: &Path, data: &Path, log_id: u128) -> bool {
-    let signature = fs::read_to_string(home.join(OWNER_NAME)).unwrap_or_default();
-    let Some(owner) = signature.split_once(' ').map(|(_, owner)| Path::new(owner)) else {
-        return false;
-    };
+    let Some(owner) = &owner_of(home) else { return false };
     let which = |folder: &Path| fs::metadata(folder).map(|it| (it.dev(), it.ino())).ok();
     let node = fs::read_to_string(owner.join("node")).unwrap_or_default();
     let has_owner = node.contains(&format!("{log_id:032x}")) && !is_outdated(owner, home);
