@@ -37,7 +37,7 @@ pub struct Exec {
     /// Kind of API key that the bot gets
     #[arg(long, value_enum, default_value = "hmac", help_heading = "Account")]
     pub key: KeyKind,
-    /// Symbols to generate in place of the default ones, as in SOLUSDT,ETH/BTC,DOGEUSDT.P
+    /// Symbols to generate in place of the default ones, as in ARBUSDT,ETH/BTC,DOGEUSDT.P; `default` keeps those
     #[arg(long, value_delimiter = ',', conflicts_with_all = ["data", "url"])]
     #[arg(help_heading = "Generated prices")]
     pub symbols: Vec<String>,
@@ -219,7 +219,7 @@ pub struct Cluster {
     /// Random seed of the demo's prices and bots
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
-    /// Symbols to generate in place of the default ones, as in SOLUSDT,ETH/BTC,DOGEUSDT.P
+    /// Symbols to generate in place of the default ones, as in ARBUSDT,ETH/BTC,DOGEUSDT.P; `default` keeps those
     #[arg(long, value_delimiter = ',')]
     pub symbols: Vec<String>,
     /// Serve other venues' order books and their imbalance at every node, as with `outcry serve --feed`

@@ -30,7 +30,7 @@ use toml::Table;
 use tracing::{info, warn};
 
 use crate::arguments;
-use crate::generated::symbols::{DemoMarket, Pair};
+use crate::generated::symbols::{DemoMarket, parse_pairs};
 use crate::logging::banner;
 use crate::serve::bots::Bots;
 use crate::serve::{demo, web_ui};
@@ -60,7 +60,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let has_tls = certificates::is_wanted()?;
     let mirrored = mirrors::instruments(&args.mirrors)?;
     let market = DemoMarket {
-        named: Pair::parse_all(&args.symbols)?,
+        named: parse_pairs(&args.symbols)?,
         has_default_symbols: mirrored.is_empty(),
         prices: args.prices,
         seed: args.seed,

@@ -6,8 +6,7 @@ pub(crate) mod symbols;
 
 use bot_runner::generated::is_generated;
 use certify::Certify;
-
-use symbols::Pair;
+use marketdata::names::Pair;
 
 /// Lets the exchange of `certify` have the symbol that the bot trades. A recording brings its own.
 pub fn add_traded_symbol(options: &mut Certify) {

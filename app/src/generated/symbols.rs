@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use bot_runner::generated::PriceFlags;
 use cli_support::escaped::Escaped;
 use cli_support::text::decimal;
 use config::generated::{self, Generated};
 use config::{Config, history};
-use generator::Listing;
+use marketdata::names::{CONTRACT_SUFFIX, DEFAULT_SYMBOLS_WORD, Pair};
 use protocol::{Price, SCALE};
 use toml::{Table, Value, toml};
 
@@ -21,97 +21,56 @@ const DEFAULT_SYMBOLS: &str = "SOLUSDT XRPUSDT DOGEUSDT ADAUSDT TRXUSDT LINKUSDT
     BTCUSDC USDCUSDT ETHBTC BNBBTC BNBETH SOLBTC ETHUSDT.P BNBUSDT.P SOLUSDT.P XRPUSDT.P DOGEUSDT.P";
 const LISTS: [&str; 2] = ["instrument", "contract"];
 const SYMBOLS_MAX: usize = 5_000;
-const CONTRACT_SUFFIX: &str = ".P";
-/// A price of fewer ticks would hardly ever move.
-const PRICE_TICKS_MIN: u64 = 20;
 
-/// A symbol as `--symbols` names it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Pair {
-    pub(crate) base: String,
-    pub(crate) quote: String,
-    pub(crate) is_contract: bool,
+/// Reads the values of `--symbols`.
+pub(crate) fn parse_pairs(texts: &[String]) -> Result<Vec<Pair>> {
+    ensure!(texts.len() <= SYMBOLS_MAX, "--symbols takes at most {SYMBOLS_MAX} symbols");
+    let mut pairs = Vec::new();
+    for text in texts.iter().filter(|text| !text.trim().is_empty()) {
+        if text.trim() == DEFAULT_SYMBOLS_WORD {
+            pairs.extend(default_pairs());
+        } else {
+            pairs.push(
+                Pair::parse(text)
+                    .map_err(|cause| anyhow!("--symbols {}: {cause}", Escaped(text)))?,
+            );
+        }
+    }
+    Ok(pairs)
 }
 
-impl Pair {
-    /// Reads `SOLUSDT`, `sol/usdt` and `SOL-USDT`, and for a contract `SOLUSDT.P` and ccxt's `SOL/USDT:USDT`.
-    pub(crate) fn parse(text: &str) -> Result<Pair> {
-        let upper = text.trim().to_uppercase();
-        let is_date =
-            |text: &str| text.len() == 6 && text.bytes().all(|byte| byte.is_ascii_digit());
-        ensure!(
-            !upper.rsplit_once(['_', '-']).is_some_and(|(_, last)| is_date(last)),
-            "--symbols {}: a contract with a delivery date is not supported: take the perpetual one, as in BTCUSDT.P",
-            Escaped(text)
-        );
-        let suffixed = [CONTRACT_SUFFIX, "_PERP"].iter().find_map(|end| upper.strip_suffix(end));
-        let contract = suffixed.or(upper.split_once(':').unzip().0);
-        let name = contract.unwrap_or(&upper);
-        let is_asset = |name: &str| {
-            (1..=14).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_alphanumeric())
-        };
-        let assets = match name.split_once(['/', '-', '_']) {
-            Some((base, quote)) => Some((base.to_owned(), quote.to_owned())),
-            None => {
-                recordings::split_symbol(name).filter(|(base, quote)| base.clone() + quote == name)
-            }
-        };
-        let assets =
-            assets.filter(|(base, quote)| is_asset(base) && is_asset(quote) && base != quote);
-        let (base, quote) = assets.with_context(|| {
-            format!(
-                "--symbols {}: expected two assets of up to 14 letters and digits, as in SOLUSDT or SOL/USDT, and for \
-                 a contract SOLUSDT.P",
-                Escaped(text)
-            )
-        })?;
-        Ok(Pair { base, quote, is_contract: contract.is_some() })
-    }
+fn default_pairs() -> impl Iterator<Item = Pair> {
+    DEFAULT_SYMBOLS.split_whitespace().flat_map(Pair::parse)
+}
 
-    pub(crate) fn parse_all(texts: &[String]) -> Result<Vec<Pair>> {
-        ensure!(texts.len() <= SYMBOLS_MAX, "--symbols takes at most {SYMBOLS_MAX} symbols");
-        texts.iter().filter(|text| !text.trim().is_empty()).map(|text| Pair::parse(text)).collect()
-    }
+fn list_name(pair: &Pair) -> &'static str {
+    if pair.is_contract { "contract" } else { "instrument" }
+}
 
-    /// The stored symbol.
-    pub(crate) fn symbol(&self) -> String {
-        let suffix = if self.is_contract { CONTRACT_SUFFIX } else { "" };
-        format!("{}{}{suffix}", self.base, self.quote)
-    }
-
-    fn list_name(&self) -> &'static str {
-        if self.is_contract { "contract" } else { "instrument" }
-    }
-
-    /// Everything that does not depend on the price is as in the first table of its kind in `demo`.
-    fn table(&self, demo: &Table) -> Result<Table> {
-        let listing = Listing::of(&self.base, &self.quote, self.is_contract);
-        ensure!(
-            listing.price.0 / listing.tick.0 >= PRICE_TICKS_MIN
-                && listing.price < listing.price_max,
-            "--symbols {}: its price would not fit into 8 decimal places: take another quote asset",
-            self.symbol()
-        );
-        let first = demo.get(self.list_name()).and_then(|tables| tables.get(0)?.as_table());
-        let mut table = first.context("the demo has no symbol of this kind")?.clone();
-        table.remove("index");
-        let tick = decimal(listing.tick);
-        let step = decimal(listing.step);
-        let market_max = decimal(Price(listing.quantity_max.0 / 10));
-        let market_step = if self.is_contract { step.as_str() } else { "0" };
-        table.extend(toml! {
-            symbol = (self.symbol())
-            base = (self.base.as_str())
-            quote = (self.quote.as_str())
-            reference_price = (decimal(listing.price))
-            price_filter = { min_price = (tick.as_str()), max_price = (decimal(listing.price_max)), tick_size = (tick.as_str()) }
-            lot_size = { min_qty = (step.as_str()), max_qty = (decimal(listing.quantity_max)), step_size = (step.as_str()) }
-            market_lot_size = { min_qty = market_step, max_qty = market_max, step_size = market_step }
-        });
-        let filter = if self.is_contract { "min_notional" } else { "notional" };
-        table[filter]["min_notional"] = decimal(listing.notional_min).into();
-        Ok(table)
-    }
+/// Everything that does not depend on the price is as in the first table of its kind in `demo`.
+fn table_of(pair: &Pair, demo: &Table) -> Result<Table> {
+    let listing = pair.listing().with_context(|| {
+        format!("--symbols {pair}: its price would not fit into 8 decimal places: take another quote asset")
+    })?;
+    let first = demo.get(list_name(pair)).and_then(|tables| tables.get(0)?.as_table());
+    let mut table = first.context("the demo has no symbol of this kind")?.clone();
+    table.remove("index");
+    let tick = decimal(listing.tick);
+    let step = decimal(listing.step);
+    let market_max = decimal(Price(listing.quantity_max.0 / 10));
+    let market_step = if pair.is_contract { step.as_str() } else { "0" };
+    table.extend(toml! {
+        symbol = (pair.symbol())
+        base = (pair.base.as_str())
+        quote = (pair.quote.as_str())
+        reference_price = (decimal(listing.price))
+        price_filter = { min_price = (tick.as_str()), max_price = (decimal(listing.price_max)), tick_size = (tick.as_str()) }
+        lot_size = { min_qty = (step.as_str()), max_qty = (decimal(listing.quantity_max)), step_size = (step.as_str()) }
+        market_lot_size = { min_qty = market_step, max_qty = market_max, step_size = market_step }
+    });
+    let filter = if pair.is_contract { "min_notional" } else { "notional" };
+    table[filter]["min_notional"] = decimal(listing.notional_min).into();
+    Ok(table)
 }
 
 /// What the command line says about the demo's prices.
@@ -135,6 +94,10 @@ impl DemoMarket {
         }
     }
 
+    pub(crate) fn adds_default_symbols(&self) -> bool {
+        self.has_default_symbols && self.named.is_empty()
+    }
+
     /// The stored symbols that the command line names.
     pub(crate) fn named_symbols(&self) -> BTreeSet<String> {
         self.named.iter().map(Pair::symbol).collect()
@@ -150,16 +113,18 @@ impl DemoMarket {
     /// Adds the symbols that `venue` lacks, and says for each of its symbols where its prices come from.
     pub(crate) fn add_to(&self, venue: &mut Table) -> Result<()> {
         let demo: Table = VENUE.parse().context("the demo's venue")?;
-        let defaults = DEFAULT_SYMBOLS.split_whitespace();
-        let defaults = defaults.filter(|_| self.has_default_symbols && self.named.is_empty());
-        let defaults = defaults.map(Pair::parse).collect::<Result<Vec<_>>>()?;
+        let defaults =
+            if self.adds_default_symbols() { default_pairs().collect() } else { Vec::new() };
         let named = self.named_symbols();
         let of_demo = symbols(&demo);
         let mut present = symbols(venue);
         for pair in self.named.iter().chain(&defaults) {
             if present.insert(pair.symbol()) {
-                let tables = venue.entry(pair.list_name()).or_insert(Value::Array(Vec::new()));
-                tables.as_array_mut().context("a list of tables")?.push(pair.table(&demo)?.into());
+                let tables = venue.entry(list_name(pair)).or_insert(Value::Array(Vec::new()));
+                tables
+                    .as_array_mut()
+                    .context("a list of tables")?
+                    .push(table_of(pair, &demo)?.into());
             }
         }
         for list in LISTS {

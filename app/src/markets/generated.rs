@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use config::{Config, Instrument, Source};
 use feed::update::{ContractCoverage, Detail, Listing};
 use generator::{PricePath, RECORDED_ORIGIN, RECORDED_SERIES};
+use marketdata::names::Pair;
 use protocol::price_model::PriceModel;
 use protocol::synthetic::BookShape;
 use protocol::{MINUTE_NS, SECOND_NS, Stamp};
@@ -14,10 +15,10 @@ use recordings::Recording;
 use super::Markets;
 use super::contracts::USDM;
 use crate::generated::plan::first_model;
-use crate::generated::symbols::{DemoMarket, Pair};
+use crate::generated::symbols::{DemoMarket, parse_pairs};
 
 const LENGTH_DEFAULT_NS: u64 = 7 * 24 * 60 * MINUTE_NS;
-const SYMBOL_DEFAULT: &str = "BTCUSDT";
+pub(crate) const SYMBOL_DEFAULT: &str = "BTCUSDT";
 
 pub(crate) struct GeneratedRecording {
     pub(crate) recording: Recording,
@@ -39,9 +40,9 @@ pub(crate) fn open(
         until > from,
         "--to is not after the start, which is 2025-01-01 unless --from names another"
     );
-    let mut named = Pair::parse_all(&markets.read.symbols)?;
+    let mut named = parse_pairs(&markets.read.symbols)?;
     if named.is_empty() {
-        named.push(Pair::parse(SYMBOL_DEFAULT)?);
+        named.extend(Pair::parse(SYMBOL_DEFAULT));
     }
     named.iter_mut().for_each(|pair| pair.is_contract |= markets.futures);
     let market = DemoMarket { named, prices: markets.prices, seed, ..DemoMarket::default() };
@@ -87,7 +88,7 @@ fn listing(pair: &Pair, path: &PricePath, instrument: &Instrument) -> Listing {
     Listing {
         venue: "generated".to_owned(),
         market: if pair.is_contract { USDM } else { "spot" }.to_owned(),
-        symbol: format!("{}{}", pair.base, pair.quote),
+        symbol: pair.name(),
         base: pair.base.clone(),
         quote: pair.quote.clone(),
         multiplier: 1,

@@ -9,7 +9,7 @@ use recordings::{DateOrder, Interval, Zone};
 #[derive(Debug, Clone, Default, Args)]
 pub struct ReadOptions {
     /// Symbols of the market, as in SOLUSDT,ETH/BTC,DOGEUSDT.P: those to generate, or those to read from the files.
-    /// A single one also names files that have none
+    /// A single one also names files that have none. `default` stands for the demo's usual symbols
     #[arg(long, alias = "symbol", value_delimiter = ',')]
     pub symbols: Vec<String>,
     /// Time zone of times that have none, as in America/New_York or +03:00; default: UTC

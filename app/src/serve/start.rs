@@ -21,7 +21,7 @@ use super::views::Rebuild;
 use super::{certificate, compared, demo, descriptors, publishing, start_flags, web_ui};
 use crate::commands::load_with_names;
 use crate::feed::generated::expand_source;
-use crate::generated::symbols::{DemoMarket, Pair};
+use crate::generated::symbols::{DemoMarket, parse_pairs};
 use crate::markets::Markets;
 use crate::{arguments, demo_account};
 
@@ -256,7 +256,7 @@ fn demo_market(args: &arguments::Serve, markets: &Markets) -> Result<DemoMarket>
         "--volatility and --trend need generated prices that move: take --demo without --no-bots, or --market generated"
     );
     Ok(DemoMarket {
-        named: Pair::parse_all(symbols)?,
+        named: parse_pairs(symbols)?,
         has_default_symbols: moves && markets.is_empty(),
         prices: markets.prices,
         seed: args.seed,

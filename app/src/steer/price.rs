@@ -6,13 +6,13 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 use cli_support::rate;
 use cli_support::text::decimal;
+use marketdata::names::Pair;
 use protocol::{Price, SCALE};
 use sdk::{Rest, encoded};
 use serde_json::{Value, json};
 
 use crate::arguments::Settings;
 use crate::contact::AdminClient;
-use crate::generated::symbols::Pair;
 
 /// The account that trades a price that is not generated to its target, and its funds in each asset.
 const MOVER: &str = "price-mover";

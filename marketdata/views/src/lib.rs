@@ -23,6 +23,7 @@ mod history;
 mod interval;
 mod market;
 pub mod mirror;
+pub mod names;
 mod obi;
 mod older;
 pub mod orders;

@@ -6,18 +6,7 @@ use crate::binance::Binance;
 use crate::bitget::{Bitget, Channel, Product, Version};
 use crate::venue::{BINANCE_US, GENERATED_A, GENERATED_B, Venue};
 
-/// The known names. A name without a market means the venue's spot market.
-pub const VENUE_NAMES: [&str; 9] = [
-    "binance",
-    BINANCE_US,
-    "binance-usdm",
-    "bitget",
-    "bitget-usdt-futures",
-    "bitget-coin-futures",
-    "bitget-usdc-futures",
-    GENERATED_A,
-    GENERATED_B,
-];
+pub use marketdata::names::VENUE_NAMES;
 
 /// Bitget's depth channels, of both versions.
 pub const BITGET_CHANNELS: [&str; 5] = ["books", "books1", "books5", "books15", "books50"];

@@ -6,28 +6,10 @@ use feed::description::asset;
 use feed::update::{Detail, Listing};
 use protocol::{Amount, Price, Quantity, SCALE};
 
-/// Known quote assets. An asset that ends with another one comes before it.
-const QUOTES: &[&str] = &[
-    "FDUSD", "RLUSD", "PYUSD", "EURI", "EURC", "USDS", "BUSD", "TUSD", "USDT", "USDC", "USDP",
-    "USDE", "USD1", "USD", "BIDR", "IDRT", "IDR", "BVND", "DAI", "PAX", "BTC", "ETH", "BNB", "BGB",
-    "SOL", "XRP", "TRX", "DOGE", "EUR", "GBP", "AUD", "BRL", "TRY", "RUB", "UAH", "NGN", "ZAR",
-    "JPY", "KRW", "PLN", "RON", "ARS", "MXN", "COP", "CZK", "CAD", "CHF", "NZD", "HKD", "SGD",
-    "CNY", "CNH", "INR",
-];
-/// Assets whose last letter and `USD` read like another quote asset.
-const BEFORE_USD: &[&str] = &[
-    "BNB", "SHIB", "ARB", "DGB", "BGB", "TRB", "XBT", "USDT", "DOT", "BAT", "VET", "ONT", "OXT",
-    "HNT", "GRT", "APT", "FET", "GMT", "QNT", "LPT", "FTT", "QRL",
-];
-
 /// Returns base and quote of `BTCUSDT`, `btcusdt` or `BTCUSDT_210625`. `None` if the quote asset is unknown.
 pub fn split_symbol(symbol: &str) -> Option<(String, String)> {
     let symbol = symbol.split('_').next()?.to_ascii_uppercase();
-    let split = |quote: &'static str| {
-        Some((symbol.strip_suffix(quote).filter(|it| !it.is_empty())?, quote))
-    };
-    let in_dollars = split("USD").filter(|(base, _)| BEFORE_USD.contains(base));
-    let (base, quote) = in_dollars.or_else(|| QUOTES.iter().copied().find_map(split))?;
+    let (base, quote) = marketdata::names::split_at_quote(&symbol)?;
     Some((asset(base), quote.to_owned()))
 }
 
