@@ -57,6 +57,10 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         ensure!(!signals.stop.load(Ordering::Acquire), "stopped while it was starting");
         Ok(())
     };
+    // The error of a node would only be in its log.
+    for book in &args.feed {
+        crate::feed::generated::expand_source(book)?;
+    }
     let has_tls = certificates::is_wanted()?;
     let mirrored = mirrors::instruments(&args.mirrors)?;
     let market = DemoMarket {

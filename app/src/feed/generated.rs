@@ -11,6 +11,7 @@ use feed::adapter::{GENERATED_A, GENERATED_B};
 use feed::shell::FeedOptions;
 use feed::shell::record::{Recorder, RecordingLine};
 use feed::shell::venues::VenueSettings;
+use marketdata::names::{Pair, VENUE_NAMES};
 use mock_venue::{
     Api, FollowedPrices, Market, MockVenue, ORIGIN, Recorded, STEP_NS, ServerOptions,
 };
@@ -34,14 +35,29 @@ pub(crate) fn api_of(venue: &str) -> Option<Api> {
 }
 
 /// Expands an entry of `--feed`: a symbol alone is at Binance and Bitget, and `generated:SYMBOL` at both generated venues.
-pub(crate) fn expand_source(source: &str) -> Vec<String> {
-    let at = |venues: [&str; 2], symbol| venues.map(|venue| format!("{venue}:{symbol}")).to_vec();
-    match source.split_once(':') {
-        None if source == "generated" => at([GENERATED_A, GENERATED_B], "BTCUSDT"),
-        None => at(["binance", "bitget"], source),
-        Some(("generated", symbol)) => at([GENERATED_A, GENERATED_B], symbol),
-        Some(_) => vec![source.to_owned()],
+pub(crate) fn expand_source(source: &str) -> Result<Vec<String>> {
+    let lower = source.to_lowercase();
+    ensure!(
+        !VENUE_NAMES.contains(&lower.as_str()),
+        "--feed {source} names a venue, but no symbol: write --feed {lower}:BTCUSDT"
+    );
+    let (venues, symbol) = match source.split_once(':') {
+        None if lower == "generated" => (vec![GENERATED_A, GENERATED_B], "BTCUSDT"),
+        None => (vec!["binance", "bitget"], source),
+        Some(("generated", symbol)) => (vec![GENERATED_A, GENERATED_B], symbol),
+        Some((venue, symbol)) => (vec![venue], symbol),
+    };
+    // No venue has a symbol that is only a coin, or that has a separator between its assets.
+    if let Some(pair) = Pair::meant_by(symbol).filter(|pair| !pair.is_contract) {
+        ensure!(
+            pair.name().eq_ignore_ascii_case(symbol) || symbol.contains('_'),
+            "--feed {} is no symbol of a venue: write --feed {}{}",
+            Escaped(source),
+            Escaped(source.strip_suffix(symbol).unwrap_or_default()),
+            pair.name()
+        );
     }
+    Ok(venues.iter().map(|venue| format!("{venue}:{symbol}")).collect())
 }
 
 /// Gives a generated venue the addresses that it lacks. Their server runs until the process ends.

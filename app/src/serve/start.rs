@@ -78,7 +78,9 @@ impl<'a> Startup<'a> {
         let names =
             if args.demo || !markets.is_empty() { Names::AlsoOthers } else { Names::OfFile };
         let mut config = load_with_names(&settings, None, names)?;
-        config.local.feed.sources.extend(markets.feed.iter().flat_map(|book| expand_source(book)));
+        for book in &markets.feed {
+            config.local.feed.sources.extend(expand_source(book)?);
+        }
         if args.demo && !config.is_given("limits.retention_bytes_max") {
             config.local.retention_bytes_max = demo::RETENTION_BYTES.into();
         }
@@ -115,6 +117,7 @@ impl<'a> Startup<'a> {
             "--demo runs one node alone: leave cluster.node out, or take `outcry cluster --demo`"
         );
         let demo_market = demo_market(args, markets)?;
+        config.local.gateway.generated_symbols = generated_symbols(&demo_market, markets);
         let mut demo = args.demo.then(|| demo_market.configuration()).transpose()?;
         if let Some(demo) = &mut demo {
             demo.venue.remove_overridden_by(&config.venue);
@@ -240,6 +243,18 @@ impl<'a> Startup<'a> {
             let there = there.display();
             format!("cannot write into {there}; choose another data folder with --data")
         })
+    }
+}
+
+fn generated_symbols(demo: &DemoMarket, markets: &Markets) -> Vec<String> {
+    if demo.adds_default_symbols() {
+        vec![marketdata::names::DEFAULT_SYMBOLS_WORD.to_owned()]
+    } else if markets.is_generated() && markets.read.symbols.is_empty() {
+        vec![crate::markets::generated::SYMBOL_DEFAULT.to_owned()]
+    } else if markets.is_generated() || markets.market.is_empty() {
+        markets.read.symbols.iter().map(|symbol| symbol.trim().to_owned()).collect()
+    } else {
+        Vec::new()
     }
 }
 

@@ -5,8 +5,8 @@ use std::io::Write;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use cli_support::rate;
-use cli_support::text::decimal;
-use marketdata::names::Pair;
+use cli_support::text::{choices, decimal};
+use marketdata::names::{DEFAULT_SYMBOLS_WORD, Pair};
 use protocol::{Price, SCALE};
 use sdk::{Rest, encoded};
 use serde_json::{Value, json};
@@ -68,7 +68,17 @@ fn find(client: &AdminClient, symbol: &str) -> Result<Value> {
     let named = |name: &str| instruments.iter().find(|instrument| instrument["symbol"] == name);
     let found = named(symbol).or_else(|| named(&usual_name)).cloned();
     found.with_context(|| {
-        format!("the exchange has no symbol {symbol}: start the demo with --symbols {symbol}")
+        let advice = match Pair::meant_by(symbol) {
+            Some(pair) if named(&pair.symbol()).is_some() => format!("did you mean {}?", pair.symbol()),
+            Some(pair) if pair.symbol() != usual_name => {
+                format!("name both assets, and start the demo with --symbols {pair},{DEFAULT_SYMBOLS_WORD}")
+            }
+            Some(pair) if pair.listing().is_some() => {
+                format!("start the demo with --symbols {pair},{DEFAULT_SYMBOLS_WORD}")
+            }
+            _ => choices(symbol, instruments.iter().filter_map(|entry| entry["symbol"].as_str())),
+        };
+        format!("the exchange has no symbol {symbol}: {advice}")
     })
 }
 

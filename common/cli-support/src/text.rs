@@ -40,3 +40,23 @@ pub fn shell_word(word: &str) -> String {
 pub fn command_line(words: &[OsString]) -> String {
     Vec::from_iter(words.iter().map(|word| shell_word(&word.to_string_lossy()))).join(" ")
 }
+
+/// The next step for an unknown name: a few of the known ones, with the most similar first.
+pub fn choices<'a>(given: &str, known: impl Iterator<Item = &'a str>) -> String {
+    const CHOICES_MAX: usize = 5;
+    let given = given.to_lowercase();
+    let mut known = Vec::from_iter(known);
+    known.sort_by_cached_key(|name| {
+        let name = name.to_lowercase();
+        (!name.starts_with(&given), strsim::damerau_levenshtein(&given, &name))
+    });
+    match known.len() {
+        0 => "there is none".to_owned(),
+        1..=CHOICES_MAX => format!("take one of {}", known.join(", ")),
+        all => format!(
+            "take one of {}, or {} others",
+            known[..CHOICES_MAX].join(", "),
+            all - CHOICES_MAX
+        ),
+    }
+}

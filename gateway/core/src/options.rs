@@ -118,6 +118,8 @@ pub struct Options {
     pub kills_nodes: bool,
     /// The folder with a demo's `demo.env`, for the commands that the web UI shows.
     pub demo_folder: Option<String>,
+    /// The value of `--symbols` that gives the generated symbols of this start, for advice.
+    pub generated_symbols: Vec<String>,
     /// It keeps the recent requests of bots, and their problems.
     pub logs_requests: bool,
     /// It logs the first time of each such problem.
@@ -192,6 +194,7 @@ impl Default for Options {
             logs_requests: false,
             warns_of_problems: true,
             demo_folder: None,
+            generated_symbols: Vec::new(),
             plays_generated_markets: false,
             admin_remote: false,
             origins: Vec::new(),

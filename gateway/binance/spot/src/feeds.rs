@@ -7,6 +7,7 @@ mod tests;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::mirror::write_fidelity;
+use gateway_core::request_log::flags;
 use gateway_core::state::Views;
 use gateway_core::state::venues::{Venues, own};
 use marketdata::{FeedSource, FeedUpdate, Instrument, LevelBook, ObiDepths};
@@ -96,7 +97,7 @@ impl<'a> SourceFilter<'a> {
         let error = ApiError::new(-1121, text);
         let is_recorded =
             views.host.mirrors.as_ref().is_some_and(|mirrors| mirrors.clock().is_some());
-        match self.feed_advice() {
+        match self.feed_advice(&views.venues) {
             Some(_) if is_recorded => error.with_advice(
                 "the recording has no such book or quotes: GET /feed/v1/status lists those that it has",
             ),
@@ -106,21 +107,15 @@ impl<'a> SourceFilter<'a> {
     }
 
     /// How to get the books that the filter asks for. `None` if it asks for our own.
-    fn feed_advice(&self) -> Option<String> {
-        let symbol = self.symbol.unwrap_or("BTCUSDT").to_uppercase();
+    fn feed_advice(&self, venues: &Venues) -> Option<String> {
         let venue = match (self.venue, self.market) {
             (Some(venue), _) if venue.starts_with(OWN_VENUE) => return None,
-            (None | Some("binance"), Some("usdm")) => "binance-usdm",
-            (None | Some("bitget"), Some("mix")) => "bitget-usdt-futures",
-            (None, _) => return Some(format!("no feed has {symbol}: start with --feed {symbol}")),
-            (Some(venue), _) => venue,
+            (None | Some("binance"), Some("usdm")) => Some("binance-usdm"),
+            (None | Some("bitget"), Some("mix")) => Some("bitget-usdt-futures"),
+            (venue, _) => venue,
         };
-        if !["binance", "bitget", "generated-"].iter().any(|known| venue.starts_with(known)) {
-            return Some(format!(
-                "there is no venue {venue}: `outcry docs reference/feed` lists them"
-            ));
-        }
-        Some(format!("no feed has {symbol} at {venue}: start with --feed {venue}:{symbol}"))
+        let advice = flags::missing_feed(self.symbol.unwrap_or("BTCUSDT"), venue, venues);
+        Some(format!("no feed has this book: {advice}"))
     }
 }
 
@@ -147,8 +142,10 @@ fn mirror(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     if let Some(symbol) = call.params.get("symbol") {
         mirrors.retain(|it| it.symbol.as_str().eq_ignore_ascii_case(symbol));
         if mirrors.is_empty() {
-            let symbol = symbol.to_uppercase();
-            let advice = format!("{symbol} is not mirrored: start with --mirror binance:{symbol}");
+            let advice = format!(
+                "{symbol} is not mirrored: {}",
+                flags::missing_mirror(symbol, &views.venues)
+            );
             return Err(ApiError::symbol().with_advice(&advice));
         }
     }

@@ -101,10 +101,11 @@ pub async fn handle(
 fn comments_on_silent_streams(streams: &[String], dialect: &Dialect, views: &Views) -> String {
     let mut comments = String::new();
     for text in streams {
-        if let Some(Silence::NoSuchBook(symbol)) = silence_over_http(text, dialect, views) {
-            let symbol = symbol.to_uppercase();
+        if let Some(Silence::NoSuchBook { symbol, feed_advice }) =
+            silence_over_http(text, dialect, views)
+        {
             comments += &format!(
-                ": {text} is silent, because no venue has a book of {symbol}: start with --feed {symbol}\n\n"
+                ": {text} is silent, because no venue has a book of {symbol}: {feed_advice}\n\n"
             );
         }
     }

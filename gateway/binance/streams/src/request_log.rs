@@ -63,7 +63,8 @@ pub(super) fn log_http_request(
         return;
     };
     // A stream without a book is accepted, so it is not the cause.
-    match silences.find(|(_, silence)| !matches!(silence, None | Some(Silence::NoSuchBook(_)))) {
+    match silences.find(|(_, silence)| !matches!(silence, None | Some(Silence::NoSuchBook { .. })))
+    {
         Some((text, cause)) => log.add_rejected_stream(text, is_futures, cause.as_ref(), error),
         None => log.add_rejected_stream(&streams.join("/"), is_futures, None, error),
     }

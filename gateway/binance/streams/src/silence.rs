@@ -1,6 +1,6 @@
 //! Why a stream that a client has asked for can never send.
 
-use gateway_core::request_log::Silence;
+use gateway_core::request_log::{Silence, flags};
 use gateway_core::state::Views;
 
 use super::dialect::Dialect;
@@ -47,7 +47,8 @@ pub(super) fn silence_of(
             if dialect.find(symbol, &views.market).is_none()
                 && views.venues.sources_of(symbol).next().is_none() =>
         {
-            Some(Silence::NoSuchBook(symbol.to_string()))
+            let feed_advice = flags::missing_feed(symbol, None, &views.venues);
+            Some(Silence::NoSuchBook { symbol: symbol.to_uppercase(), feed_advice })
         }
         Source::Of(..) | Source::Market(_) | Source::Venues(..) => None,
     }

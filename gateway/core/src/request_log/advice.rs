@@ -1,7 +1,9 @@
 //! The cause of a rejection or of a silent stream, and the owner's next step.
 
+use marketdata::names::Pair;
 use methods::Method;
 
+use super::flags::{StartFlags, written_correctly};
 use super::problems::Problem;
 use crate::error::ApiError;
 use crate::secret_filter::HIDDEN;
@@ -55,7 +57,7 @@ pub(super) struct Rejected<'a> {
     pub(super) params: &'a str,
     pub(super) has_account: bool,
     pub(super) is_futures: bool,
-    pub(super) is_recorded: bool,
+    pub(super) flags: &'a StartFlags,
 }
 
 /// Why a stream gets no messages.
@@ -65,7 +67,10 @@ pub enum Silence {
     NoSuchStream(Option<String>),
     NoSuchSymbol(String),
     /// Neither this exchange nor a feed has a book of this symbol.
-    NoSuchBook(String),
+    NoSuchBook {
+        symbol: String,
+        feed_advice: String,
+    },
     /// It is sent only below this path.
     OtherPath(&'static str),
     NoSuchListenKey,
@@ -75,7 +80,7 @@ pub(super) fn of_stream(
     name: &str,
     silence: &Silence,
     is_futures: bool,
-    is_recorded: bool,
+    flags: &StartFlags,
 ) -> Problem {
     let symbol =
         name.split('@').next().filter(|symbol| !symbol.starts_with('!')).unwrap_or_default();
@@ -90,11 +95,15 @@ pub(super) fn of_stream(
         Silence::OtherPath(path) => {
             format!("since 2026-04-23 Binance sends it only below {path}: connect to {path}/ws, or update the client library")
         }
-        Silence::NoSuchSymbol(symbol) => missing_symbol(&symbol.to_uppercase(), is_futures, is_recorded),
-        Silence::NoSuchBook(symbol) => {
-            let symbol = symbol.to_uppercase();
-            let own = missing_symbol(&symbol, is_futures, is_recorded);
-            format!("no venue has a book of {symbol}: {own}, or follow other venues with --feed {symbol}")
+        _ if let Some(pair) = Pair::meant_by(symbol).filter(|pair| !pair.name().eq_ignore_ascii_case(symbol))
+            && !matches!(silence, Silence::NoSuchStream(_)) =>
+        {
+            format!("write the symbol as {}", pair.name().to_lowercase())
+        }
+        Silence::NoSuchSymbol(symbol) => flags.missing_symbol(&symbol.to_uppercase(), is_futures),
+        Silence::NoSuchBook { symbol, feed_advice } => {
+            let own = flags.missing_symbol(symbol, is_futures);
+            format!("no venue has a book of {symbol}: {own}. For other venues, {feed_advice}")
         }
         Silence::NoSuchStream(Some(similar)) => format!("there is no stream of this name: did you mean {similar}?"),
         Silence::NoSuchStream(None) => "there is no stream of this name: check its spelling, and whether it belongs to spot or futures".to_owned(),
@@ -105,7 +114,11 @@ pub(super) fn of_stream(
 /// Many clients look a symbol up in `exchangeInfo`, and fail without a request if it is not there.
 pub(super) fn of_unused_list() -> Problem {
     let text = "the bot read exchangeInfo, and then asked about no symbol".to_owned();
-    Problem::new("symbol", text, "if it misses its symbol there, add that with --symbols")
+    Problem::new(
+        "symbol",
+        text,
+        "if it misses its symbol there, name all its symbols with --symbols",
+    )
 }
 
 /// Returns the problem, and the count from which it is listed.
@@ -139,8 +152,14 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
         }
         -1121 | -4141 if let Some(symbol) = request.symbol => {
             let kind = if request.is_futures { "contract" } else { "symbol" };
-            let advice = missing_symbol(symbol, request.is_futures, request.is_recorded);
+            let advice = request.flags.missing_symbol(symbol, request.is_futures);
             Problem::new("symbol", format!("there is no {kind} {symbol}"), advice)
+        }
+        -1100
+            if error.parameter.as_deref() == Some("symbol")
+                && let Some(Err(advice)) = request.symbol.map(written_correctly) =>
+        {
+            Problem::new("symbol", rejection_text(name, error), advice)
         }
         _ => {
             let is_order = request.method.is_some_and(|method| method.kind().creates_orders());
@@ -171,23 +190,6 @@ fn route_advice(request: &Rejected<'_>) -> &'static str {
         .iter()
         .find(|(start, _)| path.starts_with(start))
         .map_or(OTHER_ROUTE, |(_, advice)| advice)
-}
-
-fn missing_symbol(symbol: &str, is_futures: bool, is_recorded: bool) -> String {
-    if symbol.starts_with('[') {
-        return "one of these is missing: compare them with exchangeInfo".to_owned();
-    }
-    if !symbol.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit()) {
-        return "a symbol has only capital letters and digits, as in BTCUSDT".to_owned();
-    }
-    let suffix = if is_futures { ".P" } else { "" };
-    if is_recorded {
-        let futures = if is_futures { " and --futures" } else { "" };
-        return format!(
-            "add its recording{futures}, or with generated prices --symbols {symbol}{suffix}"
-        );
-    }
-    format!("start the demo with --symbols {symbol}{suffix}")
 }
 
 fn rejection_advice(error: &ApiError, params: &str) -> String {

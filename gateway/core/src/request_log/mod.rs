@@ -3,6 +3,7 @@
 
 mod advice;
 mod fills;
+pub mod flags;
 mod history;
 mod problems;
 mod small_orders;
@@ -20,12 +21,13 @@ use protocol::{AccountId, ApiKey, Stamp};
 
 use crate::error::ApiError;
 use crate::json::Json;
-use crate::options::{Options, Time};
+use crate::options::Options;
 use crate::secret_filter::{HIDDEN, SECRETS};
 use crate::state::Views;
 use advice::Rejected;
 pub use advice::Silence;
 use fills::Knowledge;
+use flags::StartFlags;
 use history::Wanted;
 pub use problems::Problem;
 use problems::Problems;
@@ -107,7 +109,7 @@ pub struct RequestLog {
     state: Mutex<State>,
     /// The system time at which the log was created.
     began: Stamp,
-    is_recorded: bool,
+    flags: StartFlags,
 }
 
 #[derive(Debug, Default)]
@@ -126,11 +128,11 @@ impl RequestLog {
     pub(crate) fn new(options: &Options) -> Option<Arc<RequestLog>> {
         let problems = Problems::new(options.warns_of_problems);
         let state = Mutex::new(State { problems, ..State::default() });
-        let is_recorded = options.time != Time::Machine;
+        let flags = StartFlags::of(options);
         let began = Stamp(
             SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos() as u64,
         );
-        options.logs_requests.then(|| Arc::new(RequestLog { state, began, is_recorded }))
+        options.logs_requests.then(|| Arc::new(RequestLog { state, began, flags }))
     }
 
     /// Whether the requests of this key are left out.
@@ -154,7 +156,7 @@ impl RequestLog {
         let account = key.and_then(|key| accounts.account(key.account));
         let params = Vec::from_iter(params);
         let symbol = params.iter().find(|(name, _)| ["symbol", "symbols", "pair"].contains(name));
-        let is_for_candles = self.is_recorded
+        let is_for_candles = self.flags.is_recorded
             && matches!(
                 received.method,
                 Some(Method::Klines | Method::UiKlines | Method::ContinuousKlines)
@@ -209,7 +211,7 @@ impl RequestLog {
     }
 
     fn stream_problem(&self, name: &str, is_futures: bool, silence: &Silence) -> Problem {
-        shown_problem(advice::of_stream(name, silence, is_futures, self.is_recorded))
+        shown_problem(advice::of_stream(name, silence, is_futures, &self.flags))
     }
 
     /// Notes that a bot listens to this account's user data.
@@ -247,7 +249,7 @@ impl RequestLog {
         problems.extend(
             state.knowledge.accounts().flat_map(|account| small_orders::of(account, views)),
         );
-        for account in state.knowledge.accounts().filter(|_| !self.is_recorded) {
+        for account in state.knowledge.accounts().filter(|_| !self.flags.is_recorded) {
             problems.extend(unmirrored::of(account, self.began, views));
         }
         // A bot that trades reloads the list from time to time.
@@ -293,7 +295,7 @@ impl LoggedRequest {
                     params: &self.entry.params,
                     has_account: self.account.is_some(),
                     is_futures: self.is_futures,
-                    is_recorded: self.log.is_recorded,
+                    flags: &self.log.flags,
                 };
                 if let Some((problem, listed_from)) = advice::of_rejection(&rejected, error) {
                     state.problems.count(shown_problem(problem), listed_from);

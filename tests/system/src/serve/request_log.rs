@@ -76,7 +76,7 @@ fn each_kind_of_problem_is_listed_with_its_count_and_the_next_step() {
 
     let expected = [
         r#""route" 2 "Binance has retired /api/v1"#,
-        r#""symbol" 2 "start the demo with --symbols ARBUSDT.P"#,
+        r#""symbol" 2 "start again, and add --symbols ARBUSDT.P"#,
         r#""rejection" 1 "round the price and the quantity"#,
         r#""key" 1 "give it $KEY_A"#,
         r#""key" 1 "give it the secret of its key"#,

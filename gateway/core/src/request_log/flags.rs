@@ -1,0 +1,87 @@
+//! Advice that proposes `--symbols`, `--feed` or `--mirror`. It parses the client's text as these flags do, and
+//! proposes a flag only for a value that they accept.
+
+use marketdata::names::{Pair, VENUE_NAMES};
+
+use crate::options::{Options, Time};
+use crate::state::venues::Venues;
+
+/// A longer list is not repeated. The advice still works, because `--symbols` may be given twice.
+const REPEATED_SYMBOLS_MAX: usize = 12;
+const SYMBOL_FORM: &str = "a symbol has two assets, in capital letters and digits, as in BTCUSDT";
+
+/// The flags of this start that matter for a missing symbol.
+#[derive(Debug)]
+pub(super) struct StartFlags {
+    pub(super) is_recorded: bool,
+    generated_symbols: Vec<String>,
+}
+
+impl StartFlags {
+    pub(super) fn of(options: &Options) -> StartFlags {
+        StartFlags {
+            is_recorded: options.time != Time::Machine,
+            generated_symbols: options.generated_symbols.clone(),
+        }
+    }
+
+    pub(super) fn missing_symbol(&self, symbol: &str, is_futures: bool) -> String {
+        if symbol.starts_with('[') {
+            return "one of these is missing: compare them with exchangeInfo".to_owned();
+        }
+        let pair = match written_correctly(symbol) {
+            Ok(pair) => Pair { is_contract: is_futures, ..pair },
+            Err(advice) => return advice,
+        };
+        if self.is_recorded && self.generated_symbols.is_empty() {
+            return format!("add its recording{}", if is_futures { " and --futures" } else { "" });
+        }
+        if pair.listing().is_none() {
+            return "its price would not fit into 8 decimal places: take another quote asset"
+                .to_owned();
+        }
+        // The flag replaces the default symbols, which the bot may need too.
+        let mut symbols = vec![pair.to_string()];
+        if self.generated_symbols.len() <= REPEATED_SYMBOLS_MAX {
+            symbols.extend_from_slice(&self.generated_symbols);
+        }
+        format!("start again, and add --symbols {}", symbols.join(","))
+    }
+}
+
+/// Errors: the advice for a symbol that no venue writes like this.
+pub(super) fn written_correctly(symbol: &str) -> Result<Pair, String> {
+    match Pair::meant_by(symbol) {
+        Some(pair) if pair.name() == symbol => Ok(pair),
+        Some(pair) => Err(format!("write the symbol as {}", pair.name())),
+        None => Err(SYMBOL_FORM.to_owned()),
+    }
+}
+
+/// The advice for a book that no feed has. Without a venue, any will do.
+pub fn missing_feed(symbol: &str, venue: Option<&str>, venues: &Venues) -> String {
+    let name = match written_correctly(&symbol.to_uppercase()) {
+        Ok(pair) => pair.name(),
+        Err(advice) => return advice,
+    };
+    match venue {
+        Some(venue) if VENUE_NAMES.contains(&venue) => format!("start with --feed {venue}:{name}"),
+        Some(venue) => format!("there is no venue {venue}: take one of {}", VENUE_NAMES.join(", ")),
+        None if are_generated(venues) => format!("start with --feed generated:{name}"),
+        None => format!("start with --feed {name}"),
+    }
+}
+
+/// The advice for a symbol that is not mirrored.
+pub fn missing_mirror(symbol: &str, venues: &Venues) -> String {
+    let venue = if are_generated(venues) { "generated-a" } else { "binance" };
+    match written_correctly(&symbol.to_uppercase()) {
+        Ok(pair) => format!("start with --mirror {venue}:{}", pair.name()),
+        Err(advice) => advice,
+    }
+}
+
+/// One feed cannot follow both generated and real venues.
+fn are_generated(venues: &Venues) -> bool {
+    venues.feeds.sources().any(|source| source.definition().venue.as_str().starts_with("generated"))
+}
