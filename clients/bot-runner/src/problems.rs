@@ -11,7 +11,8 @@ use serde_json::Value;
 /// The most problems in a list.
 const LISTED_MAX: usize = 12;
 const OTHER_STREAMS: &str = ", nor can others like it";
-const LINE_LENGTH_MAX: usize = 400;
+/// It leaves room for the signed text of an order list.
+const LINE_LENGTH_MAX: usize = 800;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {

@@ -1,6 +1,7 @@
 //! Maps the engine's reject reasons to Binance's error codes and messages.
 
 use gateway_core::error::ApiError;
+use gateway_core::request_log::NOTIONAL_ADVICE;
 use protocol::{OrderKind, RejectReason};
 
 /// The kind of request that was rejected. The same reason has different codes for a cancel and a new order.
@@ -70,15 +71,15 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             rejected,
             "Order book liquidity is less than `MARKET_LOT_SIZE` filter minimum quantity.",
         ),
-        R::PriceFilter
-        | R::PercentPriceBySide
-        | R::LotSize
-        | R::MarketLotSize
-        | R::MinNotional
-        | R::Notional
-        | R::PercentPrice
-        | R::IcebergParts
-        | R::TrailingDelta => ApiError::filter(reason.as_str()),
+        R::MinNotional | R::Notional => {
+            ApiError::filter(reason.as_str()).with_advice(NOTIONAL_ADVICE)
+        }
+        R::PercentPrice | R::PercentPriceBySide => ApiError::filter(reason.as_str()).with_advice(
+            "the price is too far from the market: take one near that of GET /api/v3/avgPrice",
+        ),
+        R::PriceFilter | R::LotSize | R::MarketLotSize | R::IcebergParts | R::TrailingDelta => {
+            ApiError::filter(reason.as_str())
+        }
         // These depend on the account's state, which only Binance's matching engine knows.
         R::MaxPosition
         | R::MaxNumOrders
@@ -145,7 +146,7 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             ApiError::new(rejected, "Order would immediately match and take.")
         }
         R::InsufficientBalance => {
-            let advice = "give the account more with --funds or `outcry deposit`. A bot that sells all that it \
+            let advice = "add funds, as with `outcry deposit USDT=100000`, or give a new account more with --funds. A bot that sells all that it \
                           has bought needs --fee-in-bnb";
             ApiError::new(rejected, "Account has insufficient balance for requested action.")
                 .with_advice(advice)

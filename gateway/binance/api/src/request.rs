@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
+use gateway_core::request_log::signature_advice;
 use gateway_core::state::OrderCore;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use methods::Method;
@@ -201,7 +202,7 @@ impl Request<'_> {
         let deadline = self.deadline(core, known.map(|known| known.permissions), now)?;
         let known = known.ok_or_else(ApiError::key)?;
         if !credentials.is_signed_with(&key, &core.state.verifiers) {
-            return Err(ApiError::new(-1022, "Signature for this request is not valid."));
+            return Err(wrong_signature(core, credentials));
         }
         permitted(known.permissions, security)?;
         Ok((Caller { account: known.account, key, since: known.added }, deadline))
@@ -314,6 +315,15 @@ fn naming_unknown_parameter(error: ApiError, endpoint: &Endpoint, params: &Param
         error.message = format!("{} This route {cause}.", error.message).into();
     }
     error
+}
+
+#[cold]
+fn wrong_signature(core: &OrderCore, credentials: &Credentials<'_>) -> ApiError {
+    let error = ApiError::new(-1022, "Signature for this request is not valid.");
+    if core.state.shared.request_log.is_none() {
+        return error;
+    }
+    error.with_advice(&signature_advice(&(credentials.payload)()))
 }
 
 fn key_format() -> ApiError {

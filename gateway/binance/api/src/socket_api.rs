@@ -209,6 +209,14 @@ pub(crate) fn no_cancel_on_disconnect() -> ApiError {
     )
 }
 
+/// At Binance the two kinds of connection have different hosts, so its text has no need to name the other.
+#[cold]
+fn naming_stream_path(error: ApiError, scope: LimitScope) -> ApiError {
+    let path = if scope == LimitScope::Futures { "/market/ws or /public/ws" } else { "/ws" };
+    let message = format!("{} For market streams, connect to {path}.", error.message).into();
+    ApiError { message, ..error }.with_advice(&format!("for market streams, connect to {path}"))
+}
+
 fn not_supported() -> ApiError {
     ApiError::new(-1020, "This operation is not supported.")
 }
@@ -421,6 +429,10 @@ impl Session<'_> {
         };
         let params = match frame.params {
             Ok(params) => params,
+            // Its parameters are a list.
+            Err(error) if matches!(frame.method.as_deref(), Some("SUBSCRIBE" | "UNSUBSCRIBE")) => {
+                return self.reject(core, id, naming_stream_path(error, self.api.table.scope));
+            }
             Err(error) => return self.reject(core, id, error),
         };
         let with_limits = match params.boolean("returnRateLimits") {
@@ -659,6 +671,9 @@ impl Session<'_> {
                 let caller = caller.ok_or_else(|| {
                     ApiError::new(-1002, "You are not authorized to execute this request.")
                         .with_status(401)
+                        .with_advice(
+                            "send session.logon first, or use userDataStream.subscribe.signature",
+                        )
                 })?;
                 self.subscribe(core, caller, params, true)
             }

@@ -3,8 +3,10 @@
 use gateway_core::error::ApiError;
 use gateway_core::request_log::Silence;
 use gateway_core::state::ViewCore;
+use methods::Method;
 
 use super::connected::ConnectionGuard;
+use super::control::Rejection;
 use super::dialect::Dialect;
 use super::name::Name;
 use super::registry::Streams;
@@ -45,6 +47,30 @@ pub(super) fn log_subscriptions(
             log.add_stream(LISTEN_KEY, dialect.is_futures, silence.as_ref());
         }
     }
+}
+
+/// Adds a rejected control message. If it is a request of the WebSocket API, the response names that API's path.
+pub(super) fn with_advice<'a>(
+    mut rejection: Rejection<'a>,
+    text: &str,
+    connected: &ConnectionGuard,
+) -> Rejection<'a> {
+    let message = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
+    let mut advice =
+        r#"send one like {"id":1,"method":"SUBSCRIBE","params":["btcusdt@aggTrade"]}"#.to_owned();
+    if let Some(method) = message["method"].as_str().and_then(Method::of_label) {
+        let is_futures = connected.server.market.lock().publisher.dialect.is_futures;
+        let path = if is_futures { "/ws-fapi/v1" } else { "/ws-api/v3" };
+        advice = format!("{} belongs to the WebSocket API: connect to {path}", method.label());
+        rejection.message = format!("{}; {advice}", rejection.message).into();
+    }
+    if let Some(log) = &connected.server.gateway.shared.request_log {
+        log.add_rejected_message(
+            &ApiError::new(rejection.code.into(), rejection.message.clone()),
+            &advice,
+        );
+    }
+    rejection
 }
 
 /// Adds a request for Server-Sent Events. A rejected one is a single entry, under the name that caused it.

@@ -18,7 +18,7 @@ use websocket::{Codec, InvalidFrame, Message};
 use super::ccxt_symbols::CcxtSymbols;
 use super::connected::ConnectionGuard;
 use super::control::{Rejection, Request, parse_control};
-use super::request_log::log_subscriptions;
+use super::request_log::{log_subscriptions, with_advice};
 use super::route::{Route, Subscriber};
 use super::server::StreamServer;
 use super::subscribers::Sink;
@@ -197,7 +197,7 @@ fn handle_control(
             }
             return;
         }
-        Err(rejection) => rejection.body(),
+        Err(rejection) => with_advice(rejection, text, connected).body(),
     };
     outbox.push(&[response.as_bytes()]);
 }

@@ -48,6 +48,10 @@ const ROUTES: [(&str, &str); 12] = [
 const OTHER_ROUTE: &str =
     "compare it with `outcry docs reference/binance` and `outcry docs reference/futures`";
 
+/// A name with more typos than this is not taken for a known one.
+const TYPOS_MAX: usize = 2;
+pub const NOTIONAL_ADVICE: &str = "price times quantity must be within the symbol's notional filter in exchangeInfo: change the quantity";
+
 pub(super) struct Rejected<'a> {
     /// The verb and the path, or the method of the WebSocket API.
     pub(super) name: &'a str,
@@ -126,6 +130,9 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
     let name = request.name;
     let problem = match error.code {
         code if HARMLESS_CODES.contains(&code) => return None,
+        -1022 if let Some(advice) = &error.advice => {
+            Problem::new("key", "the bot's signature is wrong".to_owned(), &**advice)
+        }
         _ if let Some(advice) = &error.advice => {
             Problem::new("rejection", rejection_text(name, error), &**advice)
         }
@@ -143,12 +150,9 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
             Problem::new("route", format!("{name} does not exist"), route_advice(request))
         }
         -2014 | -2015 | -2008 if !request.has_account => {
-            let advice = "give it $KEY_A and $SECRET_A. If it reads other variables, name them with --key-env and --secret-env";
+            let advice = "give it $KEY_A and $SECRET_A of this demo's demo.env; over REST the key goes into the header X-MBX-APIKEY. \
+                          If the bot reads other variables, name them with --key-env and --secret-env";
             Problem::new("key", "the bot sent an unknown API key, or none".to_owned(), advice)
-        }
-        -1022 => {
-            let advice = "give it the secret of its key: $SECRET_A for $KEY_A. --secret-env puts that into another variable";
-            Problem::new("key", "the bot's signature is wrong".to_owned(), advice)
         }
         -1121 | -4141 if let Some(symbol) = request.symbol => {
             let kind = if request.is_futures { "contract" } else { "symbol" };
@@ -184,28 +188,81 @@ fn stable_message(error: &ApiError) -> &str {
     if error.status == 418 { message.split(';').next().unwrap_or(message) } else { message }
 }
 
-fn route_advice(request: &Rejected<'_>) -> &'static str {
-    let path = request.name.split_once(' ').map_or("", |(_, path)| path);
-    ROUTES
-        .iter()
-        .find(|(start, _)| path.starts_with(start))
-        .map_or(OTHER_ROUTE, |(_, advice)| advice)
+fn route_advice(request: &Rejected<'_>) -> String {
+    let route = request.name.split_once(' ');
+    let path = route.map_or("", |(_, path)| path);
+    if let Some((_, advice)) = ROUTES.iter().find(|(start, _)| path.starts_with(start)) {
+        return (*advice).to_owned();
+    }
+    let similar = match route {
+        Some((verb, path)) => similar_route(verb, path),
+        None => similar_method(request.name).map(str::to_owned),
+    };
+    // The request itself is known if only the other API, or only another setting, has it.
+    match similar.filter(|similar| similar != request.name) {
+        Some(similar) => format!("did you mean {similar}? Otherwise {OTHER_ROUTE}"),
+        None => OTHER_ROUTE.to_owned(),
+    }
+}
+
+fn similar_route(verb: &str, path: &str) -> Option<String> {
+    // `/api` and `/fapi` differ in one letter, but spot and futures are different markets.
+    let is_futures = path.starts_with("/fapi/");
+    let routes = Method::ALL.iter().flat_map(|method| method.routes());
+    let routes = routes.filter(|route| route.path.starts_with("/fapi/") == is_futures);
+    let distance = |known: &str| if known.ends_with(path) { 0 } else { typos(path, known) };
+    let near = routes.filter(|route| distance(route.path) <= TYPOS_MAX);
+    let nearest = near.min_by_key(|route| (distance(route.path), route.verb != verb))?;
+    Some(format!("{} {}", nearest.verb, nearest.path))
+}
+
+fn similar_method(name: &str) -> Option<&'static str> {
+    let names = Method::ALL.iter().filter_map(|method| method.name());
+    names.filter(|known| typos(name, known) <= TYPOS_MAX).min_by_key(|known| typos(name, known))
+}
+
+fn typos(given: &str, known: &str) -> usize {
+    // This runs on an order thread, and the lengths rule out most names.
+    if given.len().abs_diff(known.len()) > TYPOS_MAX {
+        return usize::MAX;
+    }
+    strsim::osa_distance(&given.to_ascii_lowercase(), &known.to_ascii_lowercase())
 }
 
 fn rejection_advice(error: &ApiError, params: &str) -> String {
     let advice = match error.code {
         -2018 | -2019 => {
-            "give the futures wallet more, as with --funds USDT.F=100000, or raise the leverage"
+            "run `outcry deposit USDT.F=100000`, give a new account more with --funds, or raise the leverage"
         }
-        -1013 | -1111 | -4003 | -4014 | -4023 | -4164 => {
+        -4164 => NOTIONAL_ADVICE,
+        -1013 | -1111 | -4003 | -4014 | -4023 => {
             "round the price and the quantity to the symbol's filters in exchangeInfo, and keep their limits"
         }
-        -1021 => "the timestamp must be the current time in milliseconds",
+        -1021 => {
+            return format!(
+                "the timestamp must be the time of GET /api/v3/time in milliseconds, and at most recvWindow old. The bot sent: {params}"
+            );
+        }
+        -1102 if let Some(name) = &error.parameter => {
+            return format!(
+                "send the parameter {name}; over REST in the query or in a form, not as JSON. The exchange read: {params}"
+            );
+        }
+        -1106 if let Some(name) = &error.parameter => {
+            return format!("leave out the parameter {name}");
+        }
+        -1115 => "timeInForce is one of GTC, IOC, FOK; futures also have GTX and GTD",
+        -1116 => "type is one of LIMIT, MARKET and the other orderTypes in exchangeInfo",
+        -1117 => "side is one of BUY, SELL",
+        -1120 => "interval is one of 1m, 3m, 5m, 15m, 30m, 1h, 2h, 4h, 6h, 8h, 12h, 1d, 3d, 1w, 1M",
         -1003 | -1015 => "send fewer requests, and take prices and fills from streams",
         -1100 if error.parameter.as_deref().is_some_and(is_decimal) => {
             "write numbers as plain decimals, without an exponent"
         }
-        -2011 | -2013 => "the order has ended already: follow its status before you ask",
+        -2011 => {
+            "this account has no open order with this symbol and id: follow an order's status before you cancel it"
+        }
+        -2013 => return format!("this account has no order with this symbol and id: {params}"),
         -2021 => "the stop price is on the wrong side of the market",
         -2022 => "there is no position to reduce",
         -4061 => {
@@ -215,7 +272,7 @@ fn rejection_advice(error: &ApiError, params: &str) -> String {
             "since 2025-12-09 Binance takes conditional orders at /fapi/v1/algoOrder: update the bot or its client library"
         }
         // The exchange may have ended when the list is read.
-        _ => return format!("check its parameters, which were first: {params}"),
+        _ => return format!("check its parameters, which were last: {params}"),
     };
     advice.to_owned()
 }

@@ -25,7 +25,7 @@ use crate::options::Options;
 use crate::secret_filter::{HIDDEN, SECRETS};
 use crate::state::Views;
 use advice::Rejected;
-pub use advice::Silence;
+pub use advice::{NOTIONAL_ADVICE, Silence};
 use fills::Knowledge;
 use flags::StartFlags;
 use history::Wanted;
@@ -210,6 +210,16 @@ impl RequestLog {
         state.add(entry);
     }
 
+    /// Adds a message that a connection for streams has rejected.
+    pub fn add_rejected_message(&self, error: &ApiError, advice: &str) {
+        let mut entry = Entry::new(Via::Stream, "message");
+        entry.set_error(error);
+        let text = "a connection for streams rejected a message".to_owned();
+        let mut state = self.state.lock();
+        state.problems.count(shown_problem(Problem::new("rejection", text, advice)), 1);
+        state.add(entry);
+    }
+
     fn stream_problem(&self, name: &str, is_futures: bool, silence: &Silence) -> Problem {
         shown_problem(advice::of_stream(name, silence, is_futures, &self.flags))
     }
@@ -359,12 +369,29 @@ impl Entry {
     }
 }
 
-fn joined(params: &[(&str, &str)]) -> String {
-    let pairs = params.iter().map(|&(name, value)| {
-        let lower = name.to_ascii_lowercase();
-        let is_secret = SECRET_WORDS.iter().any(|word| lower.contains(word));
-        format!("{name}={}", if is_secret { HIDDEN } else { value })
+/// The exchange cannot tell a wrong secret from a wrong text, so the advice shows the text that it has signed.
+#[cold]
+pub fn signature_advice(signed_text: &str) -> String {
+    let parts = signed_text.split('&').map(|part| match part.split_once('=') {
+        Some((name, _)) if is_secret(name) => format!("{name}={HIDDEN}"),
+        _ => part.to_owned(),
     });
+    format!(
+        "it has signed another text, or with another secret than its key's ($SECRET_A for $KEY_A, see --secret-env). \
+         The exchange signed this text: {}",
+        Vec::from_iter(parts).join("&")
+    )
+}
+
+fn is_secret(parameter: &str) -> bool {
+    let lower = parameter.to_ascii_lowercase();
+    SECRET_WORDS.iter().any(|word| lower.contains(word))
+}
+
+fn joined(params: &[(&str, &str)]) -> String {
+    let pairs = params
+        .iter()
+        .map(|&(name, value)| format!("{name}={}", if is_secret(name) { HIDDEN } else { value }));
     Vec::from_iter(pairs).join(" ")
 }
 

@@ -37,7 +37,10 @@ impl Problems {
     pub(super) fn count(&mut self, problem: Problem, listed_from: u64) {
         let index = self.all.iter().position(|(known, _)| known.text == problem.text);
         let index = index.unwrap_or(self.all.len());
-        if index == self.all.len() && index < PROBLEMS_MAX {
+        if let Some((known, _)) = self.all.get_mut(index) {
+            // The advice may quote a request, and the bot may have been changed since the first one.
+            known.advice = problem.advice;
+        } else if index < PROBLEMS_MAX {
             self.all.push((problem, listed_from));
         }
         let Some((problem, listed_from)) = self.all.get_mut(index) else { return };

@@ -79,7 +79,7 @@ fn each_kind_of_problem_is_listed_with_its_count_and_the_next_step() {
         r#""symbol" 2 "start again, and add --symbols ARBUSDT.P"#,
         r#""rejection" 1 "round the price and the quantity"#,
         r#""key" 1 "give it $KEY_A"#,
-        r#""key" 1 "give it the secret of its key"#,
+        r#""key" 1 "it has signed another text, or with another secret"#,
         r#""stream" 1 "the symbol of a stream must be in lower case"#,
         r#""fill" 1 "subscribe to user data"#,
     ];
