@@ -256,8 +256,10 @@ impl RequestLog {
         let state = self.state.lock();
         let mut problems = state.problems.listed();
         problems.extend(state.knowledge.missed_fills(views));
+        // A recorded market has its own time, and always a new data folder.
+        let since = if self.flags.is_recorded { Stamp(0) } else { self.began };
         problems.extend(
-            state.knowledge.accounts().flat_map(|account| small_orders::of(account, views)),
+            state.knowledge.accounts().flat_map(|account| small_orders::of(account, since, views)),
         );
         for account in state.knowledge.accounts().filter(|_| !self.flags.is_recorded) {
             problems.extend(unmirrored::of(account, self.began, views));

@@ -1,7 +1,7 @@
 //! Finds the orders of a bot that Binance would reject as too small. The default minimum here is 5 for every contract.
 
 use accounts::Order;
-use protocol::{AccountId, Amount, SCALE, notional};
+use protocol::{AccountId, Amount, SCALE, Stamp, notional};
 
 use super::problems::Problem;
 use crate::state::Views;
@@ -11,12 +11,14 @@ const MINIMUMS: [(&str, i128); 2] = [("BTCUSDT.P", 100), ("ETHUSDT.P", 20)];
 /// Only the newest orders are read, because older ones may be on the disk.
 const ORDERS_MAX: usize = 1_000;
 
-pub(super) fn of(account: AccountId, views: &Views) -> impl Iterator<Item = Problem> {
+/// Orders from before `since` belong to an earlier run of the exchange.
+pub(super) fn of(account: AccountId, since: Stamp, views: &Views) -> impl Iterator<Item = Problem> {
     views.market.all_instruments().filter_map(move |market| {
         let name = market.definition.symbol.as_str();
         let (symbol, minimum) = MINIMUMS.into_iter().find(|(symbol, _)| name == *symbol)?;
         let ids = views.accounts.account(account)?.on(market.id)?.orders().rev().take(ORDERS_MAX);
         let orders = ids.filter_map(|id| views.accounts.find(account, market.id, id));
+        let orders = orders.take_while(|order| order.created >= since);
         let count = orders.filter(|order| is_below(order, minimum)).count() as u64;
         (count > 0).then(|| Problem { count, ..problem(symbol, minimum) })
     })
