@@ -1,4 +1,4 @@
-// The Requests view: the requests of bots with their responses, and what they asked for in vain.
+// The Requests view: the requests of bots with their responses, and their problems.
 import { $, arrange, clock, fill, grouped, h, plural, set } from './base.js';
 import { S, admin } from './net.js';
 
@@ -9,7 +9,7 @@ const ROUTINE = /\b(timestamp|recvWindow|signature|apiKey)=\S*/g;
 
 const unavailable = h('p', { class: 'explanation' });
 const problemList = h('ul', { class: 'log problems' });
-const problems = h('section', { hidden: true }, h('h3', {}, 'Asked for in vain'), problemList);
+const problems = h('section', { hidden: true }, h('h3', {}, 'Problems'), problemList);
 const errorsOnly = h('input', { type: 'checkbox', onchange: () => drawRequests() });
 const requestList = h('ol', { class: 'log requests' });
 const noRequests = h('p', { class: 'explanation' });

@@ -79,7 +79,7 @@ impl Bot {
         Ok(Bot { process, schedule, skipper, has_faketime, environment })
     }
 
-    /// What it has asked for in vain so far, as warnings.
+    /// Its problems so far, as warnings.
     pub(super) fn problems(&self, exchange: &Handles) -> Vec<String> {
         let mut found = blocked_hosts(&self.environment);
         if let Some(log) = &exchange.gateway.shared.request_log {

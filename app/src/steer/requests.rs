@@ -42,7 +42,7 @@ pub struct Requests {
     settings: Settings,
 }
 
-/// Follows until a stop signal or the end of the exchange. Then it lists what the bots asked for in vain.
+/// Follows until a stop signal or the end of the exchange. Then it lists the bots' problems.
 pub fn requests(args: &Requests, signals: &Signals, out: &mut dyn Write) -> Result<()> {
     let client = AdminClient::of(&args.settings)?;
     let mut newest_of_node = BTreeMap::new();

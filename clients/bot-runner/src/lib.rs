@@ -1,5 +1,5 @@
 //! Runs a user's bot for `exec`, `certify`, `backtest` and the drills: its account, its process, its isolation, its
-//! simulated clock, and the list of what it asked for in vain.
+//! simulated clock, and the list of its problems.
 
 pub mod account;
 pub mod changed_files;

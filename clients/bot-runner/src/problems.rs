@@ -122,7 +122,7 @@ pub fn text(problems: &[Problem]) -> String {
         return String::new();
     }
     let lines = String::from_iter(lines(problems).iter().map(|line| format!("  - {line}\n")));
-    format!("\nWhat the bot asked for in vain:\n{lines}")
+    format!("\nThe bot's problems:\n{lines}")
 }
 
 #[cfg(test)]

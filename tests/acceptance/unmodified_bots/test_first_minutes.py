@@ -20,7 +20,7 @@ def test_a_missing_symbol_is_explained_and_one_flag_adds_it(shell, symbol):
 
 
 @pytest.mark.parametrize("command", ["exec", "certify --only calm --isolate", "backtest generated --speed 1 --isolate"])
-def test_each_command_lists_what_the_bot_asked_for_in_vain(shell, command):
+def test_each_command_lists_the_problems_of_the_bot(shell, command):
     bot = "curl -s https://api.binance.com/api/v1/ping https://api.binance.com/api/v1/ping https://signals.test"
     printed = shell.run(f"(outcry {command} -- {bot} || true) 2>&1 | cat")
     assert "GET /api/v1/ping does not exist (2 times): Binance has retired" in printed

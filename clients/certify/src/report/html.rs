@@ -42,7 +42,7 @@ pub(super) fn page(report: &Report) -> String {
     if !report.problems.is_empty() {
         let lines = problems::lines(&report.problems);
         let items = String::from_iter(lines.iter().map(|line| format!("<li>{}", escaped(line))));
-        body += &format!("<h2>What the bot asked for in vain</h2>\n<ul>{items}</ul>\n");
+        body += &format!("<h2>The bot's problems</h2>\n<ul>{items}</ul>\n");
     }
     html_page(title, STYLE, &body)
 }

@@ -28,7 +28,7 @@ pub(crate) struct Report {
     /// An unclear scenario fails the run.
     pub(crate) is_strict: bool,
     pub(crate) duration: Millis,
-    /// What the bot asked for in vain.
+    /// The bot's problems.
     pub(crate) problems: Vec<Problem>,
     /// The warning about files that the runs share.
     pub(crate) changed_files: Option<String>,

@@ -23,7 +23,7 @@ pub(super) struct Plan<'a> {
     pub(super) habits: &'a Habits,
     pub(super) stop: &'a Arc<AtomicBool>,
     pub(super) seed: u64,
-    /// What the bot asked for in vain in `calm`, where no fault is to blame.
+    /// The bot's problems in `calm`, where no fault is to blame.
     pub(super) problems: &'a Mutex<Vec<Problem>>,
 }
 

@@ -46,7 +46,7 @@ use schedule::Calm;
 use timing::Timing;
 
 /// Runs all scenarios, and calls `finished` with each verdict. After `stop` the running ones get none.
-/// `problems` gets what the bot asked for in vain.
+/// `problems` gets the bot's problems.
 ///
 /// Fails if a scenario's rules are wrong, or if the bot cannot be run even in `calm`.
 pub(crate) fn run_all(

@@ -1,4 +1,4 @@
-//! The recent requests of users' bots with their responses, and what they asked for in vain
+//! The recent requests of users' bots with their responses, and their problems
 //! (docs/guides/watch-a-bot.md). The web UI, outcry's own commands and unlimited keys are left out.
 
 mod advice;

@@ -40,7 +40,7 @@ fn a_wrong_stream_over_http_gets_its_cause_and_is_listed_as_an_error() {
     Events::open(&server.http, "arbusdt@obi/ltcusdt@obi", None).next();
 
     let shown = steer(&setting, &["requests", "--once", "--errors"]).unwrap();
-    let (requests, problems) = shown.split_once("in vain").unwrap();
+    let (requests, problems) = shown.split_once("bot's problems").unwrap();
     let names = ["BTCUSDT@trade", "btcusdt@trades", "arbusdt@trade", "arbusdt@obi"];
     assert_has(requests, &names);
     assert_has(problems, &names);

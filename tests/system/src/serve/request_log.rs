@@ -1,4 +1,4 @@
-//! Tests of the list of a bot's requests, and of what it asked for in vain.
+//! Tests of the list of a bot's requests, and of its problems.
 
 use sdk::Credentials;
 use serde_json::{Value, json};

@@ -193,7 +193,7 @@ pub(super) const SETTINGS: &[Setting] = &[
         key: "server.request_log",
         default: "false",
         about: "Keeps the newest requests of clients for the web UI and `outcry requests`, and \
-                counts those that were in vain. The demo turns it on.",
+                counts their problems. The demo turns it on.",
         value: Flag(|it| &mut it.gateway.logs_requests),
     },
     Setting {

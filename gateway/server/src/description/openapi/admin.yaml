@@ -102,7 +102,7 @@
     get:
       operationId: adminProblems
       tags: [Admin]
-      summary: What bots asked for in vain
+      summary: The problems of bots
       description: 403 unless `server.request_log` is on.
       security: [{ Token: [] }]
       responses:
