@@ -25,6 +25,8 @@ const ORDER_HELP: &str = "Data folder, and an order id (7 or #7) or a client ord
 #[derive(Debug, Parser)]
 #[command(name = "outcry", version, arg_required_else_help = true)]
 #[command(help_template = help::template(Command::augment_subcommands(clap::Command::new("outcry"))))]
+#[command(max_term_width = help::WIDTH_MAX)]
+#[command(mut_subcommands(|command| help::with_examples(command, "")))]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
@@ -98,7 +100,7 @@ pub enum Command {
     /// Watch or promote a copy of the exchange in another data center
     #[command(subcommand)]
     Standby(crate::standby::Standby),
-    /// Run your bot unchanged: Binance's URLs lead to the exchange, and nothing else is reachable
+    /// Run your bot unchanged: Binance's URLs lead here, and nothing else is reachable
     ///
     /// Exits as the command does, or with 125 to 127 if it was not started.
     Exec(Exec),
@@ -340,7 +342,7 @@ mod tests {
 
     #[test]
     fn the_help_names_the_api_the_first_command_and_all_others() {
-        let help = Cli::try_parse_from(["outcry", "--help"]).unwrap_err().to_string();
+        let help = Cli::command().term_width(help::WIDTH_MAX).render_help().to_string();
         assert!(help.lines().next().unwrap().contains("Spot and USD-M futures APIs"), "{help}");
         assert!(help.contains("\n  outcry serve --demo\n") && help.contains("--version"), "{help}");
         for command in Cli::command().get_subcommands() {
@@ -354,6 +356,34 @@ mod tests {
     fn demo_gets_a_tip() {
         let error = with_tip(Cli::try_parse_from(["outcry", "demo"]).unwrap_err(), &[]);
         assert!(error.to_string().contains("`outcry serve --demo`"), "{error}");
+    }
+
+    #[test]
+    fn the_help_of_every_shown_command_ends_with_an_example_that_parses() {
+        for name in help::GROUPS.iter().flat_map(|(_, names)| *names) {
+            let text = Cli::try_parse_from(["outcry", name, "--help"]).unwrap_err().to_string();
+            assert!(
+                text.lines().last().unwrap().starts_with(&format!("  outcry {name}")),
+                "{text}"
+            );
+            for example in help::examples_of(name) {
+                Cli::try_parse_from(format!("outcry {example}").split(' ')).unwrap();
+            }
+        }
+    }
+
+    #[test]
+    fn every_help_fits_its_width() {
+        fn check(command: &mut clap::Command) {
+            let text = format!("{}{}", command.render_help(), command.render_long_help());
+            for line in text.lines() {
+                assert!(line.chars().count() <= 100, "{line}");
+            }
+            command.get_subcommands_mut().for_each(check);
+        }
+        let mut root = Cli::command();
+        root.build();
+        check(&mut root);
     }
 
     #[test]

@@ -28,22 +28,23 @@ pub use options::ReadOptions;
 use synthetic::ShapeFlags;
 
 #[derive(Debug, Clone, Default, Args)]
-#[command(next_help_heading = "Backtesting and paper trading")]
+#[command(next_help_heading = "Recorded market")]
+#[command(mut_arg("symbols", |flag| flag.help_heading("Symbols")))]
 #[command(group(ArgGroup::new("source").args(["mirror", "market"])))]
 pub struct Markets {
     /// Serve other venues' order books and their imbalance: BTCUSDT is at Binance and Bitget, `generated` needs no
     /// network, and VENUE:SYMBOL names one book
-    #[arg(long, value_name = "BOOK,…", value_delimiter = ',')]
+    #[arg(long, value_name = "BOOK,…", value_delimiter = ',', help_heading = "Live markets")]
     pub feed: Vec<String>,
     /// Paper trade against a live order book, as in binance:BTCUSDT; may be repeated. bitget:BTCUSDT=BTCUSDT
     /// leaves the venue out of the symbol's name
-    #[arg(long, value_name = "VENUE:SYMBOL")]
+    #[arg(long, value_name = "VENUE:SYMBOL", help_heading = "Live markets")]
     pub mirror: Vec<String>,
     /// Backtest against these recordings, or against `generated` prices; the exchange's clock follows the recorded time
     #[arg(long, value_name = "RECORDING", num_args = 1.., value_parser = path_parser())]
     pub market: Vec<PathBuf>,
     /// Trade the recorded symbols and the binance-usdm mirrors as USD-M perpetual futures, on /fapi
-    #[arg(long, requires = "source")]
+    #[arg(long, requires = "source", help_heading = "Symbols")]
     pub futures: bool,
     /// Fixed funding rate for contracts whose recording has no funding rates, as in 0.01% or 0
     #[arg(long, value_name = "RATE", requires = "market", requires = "futures")]
@@ -76,8 +77,9 @@ pub struct Markets {
     /// Also accept signed requests whose timestamp is system time instead of recorded time
     #[arg(long, requires = "market")]
     pub own_clock: bool,
-    /// Let the demo's bots trade in these markets too
+    /// Let the demo's bots trade in live and recorded markets too
     #[arg(long, requires = "source", requires = "demo", conflicts_with = "no_bots")]
+    #[arg(help_heading = "Live markets")]
     pub mirror_bots: bool,
 }
 
