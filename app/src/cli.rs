@@ -1,9 +1,7 @@
 //! The subcommands of `outcry`. No other module of the library uses this one.
 
-use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser, Subcommand};
 use inspect::point_in_time::PointInTime;
 
@@ -16,7 +14,7 @@ use crate::arguments::{
 use crate::backtest::Backtest;
 use crate::data_folder::{DataFolder, DataFolderAnd};
 use crate::markets::{Market, Markets};
-use crate::{help, steer};
+use crate::{help, steer, tips};
 
 const ORDER_HELP: &str = "Data folder, and an order id (7 or #7) or a client order id; write a numeric client \
                           order id as `id:7`";
@@ -35,50 +33,16 @@ pub struct Cli {
 impl Cli {
     /// Parses this process's arguments, or exits with an error.
     pub fn parse_or_exit() -> Cli {
-        let arguments = Vec::from_iter(std::env::args_os());
-        Cli::try_parse_from(&arguments).unwrap_or_else(|error| with_tip(error, &arguments).exit())
+        Cli::try_parse().unwrap_or_else(|error| {
+            let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+            tips::add(error, &Cli::command(), &Vec::from_iter(words)).exit()
+        })
     }
 
     pub fn completions(shell: clap_complete::Shell) -> Vec<u8> {
         let mut script = Vec::new();
         clap_complete::generate(shell, &mut Cli::command(), "outcry", &mut script);
         script
-    }
-}
-
-/// Adds the next step for the usual mistakes of newcomers.
-fn with_tip(mut error: clap::Error, arguments: &[OsString]) -> clap::Error {
-    let is_demo =
-        error.get(ContextKind::InvalidSubcommand) == Some(&ContextValue::String("demo".to_owned()));
-    let is_about_arguments =
-        matches!(error.kind(), ErrorKind::MissingRequiredArgument | ErrorKind::UnknownArgument);
-    let tip = if is_demo {
-        "to start the demo, run `outcry serve --demo`".to_owned()
-    } else if is_about_arguments && let Some(command) = command_without_separator(arguments) {
-        format!(
-            "`--` is missing: put it before the bot's command, as in `outcry {command} -- python3 bot.py`"
-        )
-    } else {
-        return error;
-    };
-    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
-    error
-}
-
-/// Returns how a command that runs a bot begins, if these arguments are of one and lack its `--`.
-fn command_without_separator(arguments: &[OsString]) -> Option<&'static str> {
-    let words = Vec::from_iter(arguments.iter().skip(1).filter_map(|word| word.to_str()));
-    let needs_no_command =
-        |word: &&str| ["--", "--list", "--check"].contains(word) || word.starts_with("--image");
-    if words.iter().any(needs_no_command) {
-        return None;
-    }
-    match words[..] {
-        ["exec", ..] => Some("exec"),
-        ["certify", ..] => Some("certify"),
-        ["backtest", ..] => Some("backtest FILE"),
-        ["drill", "bot", ..] => Some("drill bot"),
-        _ => None,
     }
 }
 
@@ -353,9 +317,13 @@ mod tests {
     }
 
     #[test]
-    fn demo_gets_a_tip() {
-        let error = with_tip(Cli::try_parse_from(["outcry", "demo"]).unwrap_err(), &[]);
-        assert!(error.to_string().contains("`outcry serve --demo`"), "{error}");
+    fn a_corrected_line_has_no_secret() {
+        let line =
+            "outcry demo --set admin.token=hunter2 --set report.url=postgres://a:hunter2@db.test";
+        let words = Vec::from_iter(line.split(' ').map(str::to_owned));
+        let error = Cli::try_parse_from(&words).unwrap_err();
+        let text = tips::add(error, &Cli::command(), &words[1..]).to_string();
+        assert!(text.contains("`outcry serve --demo --set … --set …`"), "{text}");
     }
 
     #[test]

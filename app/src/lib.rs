@@ -34,6 +34,7 @@ pub mod serve;
 pub mod snapshot_state;
 pub mod standby;
 pub mod steer;
+mod tips;
 pub mod top;
 mod trust_files;
 pub mod verify;

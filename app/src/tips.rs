@@ -1,0 +1,207 @@
+//! The next step after a command line that cannot be parsed. A corrected line is proposed only if the parser accepts it.
+
+use std::path::Path;
+
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use cli_support::escape::escaped;
+use cli_support::text::shell_word;
+use config::SETTINGS;
+
+use crate::help;
+
+/// Commands that other programs have, and ours for the same purpose. The first that fits counts.
+const SYNONYMS: &[(&str, &str)] = &[
+    ("demo", "serve --demo"),
+    ("start", "serve --demo"),
+    ("start", "serve"),
+    ("up", "serve --demo"),
+    ("run --demo", "serve --demo"),
+    ("paper", "serve --demo --mirror binance:BTCUSDT"),
+    ("status", "top"),
+    ("log", "requests"),
+    ("logs", "requests"),
+    ("balance", "state --account demo-a"),
+    ("orders", "state --account demo-a"),
+    ("test", "certify"),
+    ("version", "--version"),
+    ("cluster start", "cluster --demo"),
+    ("cluster demo", "cluster --demo"),
+    ("fault clear", "fault remove --all"),
+    ("market download", "market fetch"),
+    ("market inspect", "market info"),
+];
+/// Flags for what these commands always do.
+const NEEDLESS_FLAGS: &[(&str, &str)] =
+    &[("exec", "--isolate"), ("exec", "--demo"), ("requests", "--follow"), ("requests", "-f")];
+const STOP_WORDS: [&str; 4] = ["stop", "down", "kill", "shutdown"];
+/// clap also suggests commands that share only a few letters, such as `restore` for `stop`.
+const TYPOS_MAX: usize = 2;
+
+/// The words after the program's name.
+type Line = Vec<String>;
+
+pub(crate) fn add(mut error: clap::Error, root: &clap::Command, words: &[String]) -> clap::Error {
+    if let Some(tip) = error.use_stderr().then(|| tip(&error, root, words)).flatten() {
+        error.remove(ContextKind::SuggestedSubcommand);
+        error.remove(ContextKind::SuggestedArg);
+        let tip = escaped(&tip).to_string();
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+    }
+    error
+}
+
+fn tip(error: &clap::Error, root: &clap::Command, words: &[String]) -> Option<String> {
+    let (command, depth) = deepest_command(root, words);
+    let name = words[..depth].join(" ");
+    let next = words.get(depth).map_or("", String::as_str);
+    if command.has_subcommands() && STOP_WORDS.contains(&next) && ["", "cluster"].contains(&&*name)
+    {
+        return Some(
+            "to stop the exchange, press Ctrl-C in its terminal, or send it SIGTERM".to_owned(),
+        );
+    }
+    let first_accepted = |lines: Vec<Line>| lines.into_iter().find(|line| is_accepted(root, line));
+    let other_commands = other_commands(command, words, depth);
+    if let Some(line) = first_accepted(other_commands.clone()) {
+        return Some(format!("try {}", shown(&line)));
+    }
+    if let Some(line) = first_accepted(corrected_arguments(error, &name, words)) {
+        return Some(format!("try {}", shown(&line)));
+    }
+    if command.get_arguments().any(clap::Arg::is_last_set)
+        && let Some(line) = first_accepted(with_separator(words, depth))
+    {
+        return Some(format!("`--` is missing before the bot's command: try {}", shown(&line)));
+    }
+    let has_own_tip = error.get(ContextKind::SuggestedArg).is_some()
+        || [ErrorKind::InvalidValue, ErrorKind::ValueValidation].contains(&error.kind());
+    if has_own_tip {
+        return None;
+    }
+    if error.kind() == ErrorKind::ArgumentConflict {
+        return Some("leave one of them out".to_owned());
+    }
+    // The command that was meant may lack an argument.
+    let meant = other_commands.first().map(|line| line[..deepest_command(root, line).1].join(" "));
+    match help::examples_of(meant.as_ref().unwrap_or(&name)).next() {
+        Some(example) => Some(format!("an example is `outcry {example}`")),
+        None if depth == 0 => Some("`outcry --help` lists the commands".to_owned()),
+        None => None,
+    }
+}
+
+/// The last command that the words name, and the number of these words.
+fn deepest_command<'a>(root: &'a clap::Command, words: &[String]) -> (&'a clap::Command, usize) {
+    let mut command = root;
+    let mut depth = 0;
+    while let Some(below) = words.get(depth).and_then(|word| command.find_subcommand(word)) {
+        command = below;
+        depth += 1;
+    }
+    (command, depth)
+}
+
+fn is_accepted(root: &clap::Command, line: &Line) -> bool {
+    let parsed = root.clone().no_binary_name(true).try_get_matches_from(line);
+    // clap returns the help and the version as errors.
+    parsed.err().is_none_or(|error| !error.use_stderr())
+}
+
+/// The line with `count` words from `start` on replaced.
+fn replaced(words: &[String], start: usize, count: usize, new: &[&str]) -> Line {
+    let mut line = words.to_vec();
+    line.splice(start..start + count, new.iter().map(|word| (*word).to_owned()));
+    line
+}
+
+/// Lines with a synonym, with a command's missing parent, or without a typo in the command.
+fn other_commands(command: &clap::Command, words: &[String], depth: usize) -> Vec<Line> {
+    let mut lines = Vec::new();
+    for (wrong, right) in SYNONYMS {
+        let wrong = Vec::from_iter(wrong.split(' '));
+        if words.get(..wrong.len()).is_some_and(|start| start == wrong) {
+            lines.push(replaced(words, 0, wrong.len(), &Vec::from_iter(right.split(' '))));
+        }
+    }
+    let Some(word) = words.get(depth) else { return lines };
+    let mut below = Vec::from_iter(command.get_subcommands().filter(|below| !below.is_hide_set()));
+    for parent in below.iter().filter(|parent| parent.find_subcommand(word).is_some()) {
+        lines.push(replaced(words, depth, 0, &[parent.get_name()]));
+    }
+    let typos = |known: &&clap::Command| strsim::damerau_levenshtein(word, known.get_name());
+    below.retain(|known| {
+        typos(known) <= TYPOS_MAX.min(word.len() / 3) || known.get_name().starts_with(word.as_str())
+    });
+    below.sort_by_key(typos);
+    lines.extend(below.iter().map(|known| replaced(words, depth, 1, &[known.get_name()])));
+    lines
+}
+
+/// Lines in which the argument that the error names has another form.
+fn corrected_arguments(error: &clap::Error, command: &str, words: &[String]) -> Vec<Line> {
+    let mut lines = Vec::new();
+    match (command, words) {
+        ("move", [_, change, symbol, ..]) if change.starts_with('-') && change.ends_with('%') => {
+            lines.push(replaced(words, 1, 2, &[symbol, change]));
+        }
+        ("deposit", [_, one, other, ..]) => {
+            lines.push(replaced(words, 1, 2, &[&format!("{one}={other}")]));
+            lines.push(replaced(words, 1, 2, &[&format!("{other}={one}")]));
+        }
+        _ => {}
+    }
+    let named = error.get(ContextKind::InvalidValue).or(error.get(ContextKind::InvalidArg));
+    let wrong = named.map(ContextValue::to_string).unwrap_or_default();
+    let Some(at) = words.iter().rposition(|word| *word == wrong) else {
+        if error.kind() == ErrorKind::MissingRequiredArgument && wrong == "--demo" {
+            lines.push(replaced(words, words.len(), 0, &["--demo"]));
+        }
+        return lines;
+    };
+    if let Some(thousands) = wrong.strip_suffix('k').and_then(|number| number.parse::<u32>().ok()) {
+        lines.push(replaced(words, at, 1, &[&format!("{thousands}000")]));
+    }
+    if error.kind() != ErrorKind::UnknownArgument {
+        return lines;
+    }
+    if NEEDLESS_FLAGS.contains(&(command, &wrong)) {
+        lines.push(replaced(words, at, 1, &[]));
+    }
+    if let Some(similar) = error.get(ContextKind::SuggestedArg) {
+        lines.push(replaced(words, at, 1, &[&similar.to_string()]));
+    }
+    lines.push(replaced(words, at, 1, &[&format!("--{wrong}")]));
+    if let [.., flag, _] = &words[..at]
+        && ["--symbols", "--feed", "--funds"].contains(&flag.as_str())
+    {
+        let values = words[at - 1..].iter().take_while(|word| word.contains(char::is_uppercase));
+        let values = Vec::from_iter(values.map(|value| value.trim_matches(',')));
+        lines.push(replaced(words, at - 1, values.len(), &[&values.join(",")]));
+    }
+    lines
+}
+
+/// Lines with `--` before each word that may begin the bot's command.
+fn with_separator(words: &[String], depth: usize) -> Vec<Line> {
+    if words.iter().any(|word| word == "--") {
+        return Vec::new();
+    }
+    let mut starts = Vec::from_iter((depth..words.len()).filter(|at| !words[*at].starts_with('-')));
+    // An existing file is more likely a recording.
+    starts.sort_by_key(|at| Path::new(&words[*at]).exists());
+    starts.into_iter().map(|at| replaced(words, at, 0, &["--"])).collect()
+}
+
+/// The line for a shell. Its secrets are left out, because the error may go to a log.
+fn shown(line: &Line) -> String {
+    let words = line.iter().map(|word| {
+        let (key, value) = word.trim_start_matches("--set=").split_once('=').unwrap_or_default();
+        let is_secret =
+            SETTINGS.iter().any(|setting| setting.key == key && setting.is_secret(value))
+                || ["KEY", "SECRET", "TOKEN", "PASS"].iter().any(|part| key.contains(part));
+        let has_password =
+            word.contains("://") && (word.contains('@') || word.contains("password"));
+        if is_secret || has_password { "…".to_owned() } else { shell_word(word) }
+    });
+    format!("`outcry {}`", Vec::from_iter(words).join(" "))
+}
