@@ -76,7 +76,8 @@ pub fn exec(options: &Exec, out: &mut dyn Write) -> Result<(), (u8, anyhow::Erro
     let error = command.exec();
     let code = if error.kind() == io::ErrorKind::NotFound { NOT_FOUND } else { NOT_EXECUTABLE };
     let program = command.get_program().display();
-    Err((code, anyhow!("cannot start {program}: {error}; check the command after `--`")))
+    let advice = bot_runner::start_advice::of(&options.command);
+    Err((code, anyhow!("cannot start {program}: {error}; {advice}")))
 }
 
 fn check(out: &mut dyn Write) -> Result<()> {

@@ -10,4 +10,5 @@ pub mod isolation;
 pub mod problems;
 pub mod process;
 pub mod run_container;
+pub mod start_advice;
 mod supervisors;

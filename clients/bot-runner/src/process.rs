@@ -98,8 +98,12 @@ impl BotProcess {
                 reader = Some(thread.spawn(move || read(pipe))?);
             }
         }
-        let leader = command.process_group(0).spawn().with_context(|| {
-            format!("cannot start {}; check the command after `--`", program.display())
+        let leader = command.process_group(0).spawn().map_err(|error| {
+            anyhow::anyhow!(
+                "cannot start {}: {error}; {}",
+                program.display(),
+                crate::start_advice::of(words)
+            )
         })?;
         let mut guard = Command::new("sh");
         guard

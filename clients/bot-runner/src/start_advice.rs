@@ -1,0 +1,44 @@
+//! The next step if a bot's command cannot be started.
+
+use std::ffi::OsString;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use cli_support::text::{command_line, shell_word};
+
+const INTERPRETERS: [(&str, &str); 6] = [
+    ("py", "python3"),
+    ("js", "node"),
+    ("mjs", "node"),
+    ("sh", "sh"),
+    ("rb", "ruby"),
+    ("jar", "java -jar"),
+];
+
+pub fn of(words: &[OsString]) -> String {
+    let program = words.first().map(|word| word.to_string_lossy()).unwrap_or_default();
+    let path = Path::new(&*program);
+    let quoted = shell_word(&program);
+    let Some(file) = path.metadata().ok().filter(|facts| facts.is_file()) else {
+        return if words.len() == 1 && program.contains(' ') {
+            format!("a command in quotes needs a shell: write `-- sh -c {quoted}`")
+        } else if program.contains('=') {
+            "a variable needs a program that sets it: begin the command with `env`".to_owned()
+        } else if program == "python" {
+            format!("write `-- python3 {}`", command_line(&words[1..]))
+        } else {
+            "check the command after `--`: it must be on the PATH, or begin with its folder"
+                .to_owned()
+        };
+    };
+    let extension = path.extension().unwrap_or_default();
+    if let Some((_, interpreter)) = INTERPRETERS.iter().find(|(known, _)| extension == *known) {
+        format!("a script needs its interpreter: write `-- {interpreter} {}`", command_line(words))
+    } else if file.permissions().mode() & 0o111 == 0 {
+        format!("the file is not executable: run `chmod +x {quoted}`")
+    } else if !program.contains('/') {
+        format!("the current folder is not on the PATH: write `-- ./{}`", command_line(words))
+    } else {
+        "the file exists: check the interpreter in its first line, or the system for which it was built".to_owned()
+    }
+}
