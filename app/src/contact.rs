@@ -21,6 +21,14 @@ use crate::running::{self, Kind, RunningExchange};
 const TIMEOUT: Duration = Duration::from_secs(15);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// An error response of the admin API.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct Rejected {
+    pub(crate) status: u16,
+    message: String,
+}
+
 pub(crate) struct AdminClient {
     /// The URL of the node that was named, or of each node of a demo.
     bases: Vec<String>,
@@ -96,7 +104,10 @@ impl AdminClient {
             response.status != 401,
             "the exchange on {base} has another admin token: name its folder with --data, or its configuration with --config"
         );
-        ensure!(response.status == 200, "{}", body["msg"].as_str().unwrap_or(&response.text()));
+        if response.status != 200 {
+            let message = body["msg"].as_str().unwrap_or(&response.text()).to_owned();
+            bail!(Rejected { status: response.status, message });
+        }
         Ok(body)
     }
 

@@ -80,6 +80,7 @@ fn find_target(args: &arguments::Top) -> Result<ExchangeAddress> {
         (None, None) => anyhow::bail!("the file of --env has no BASE_HTTP: name it with --url"),
     };
     let is_url = base.starts_with("http://") || base.starts_with("https://");
+    ensure!(base.contains("://"), "the URL lacks its scheme: write --url http://{base}");
     ensure!(is_url, "--url is http://HOST:PORT or https://HOST:PORT, not {base}");
     let is_meant = args.env.is_some() || bases.contains(&base.replacen("https:", "http:", 1));
     let ca_files =

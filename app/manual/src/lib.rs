@@ -75,6 +75,11 @@ fn find(given: &str) -> Result<&'static Page> {
         [] if name.starts_with("internals/") => {
             bail!("the program has no internals: read docs/{name}.md in its source code")
         }
+        [] if name.chars().all(char::is_alphanumeric)
+            && search(name, &mut std::io::sink()).is_ok() =>
+        {
+            bail!("the manual has no page `{given}`: try `outcry docs --search {name}`")
+        }
         [] => bail!("the manual has no page `{given}`: `outcry docs` lists the pages"),
         _ => {
             let names: Vec<&str> = found.iter().map(|page| page.name()).collect();
@@ -137,7 +142,8 @@ mod tests {
     fn a_wrong_name_gets_the_next_step() {
         let error = |name| run(Some(name), None).unwrap_err().to_string();
         assert!(error("futures").ends_with("ask for guides/futures or reference/futures"));
-        assert!(error("fault").ends_with("`outcry docs` lists the pages"));
+        assert!(error("fault").ends_with("`outcry docs --search fault`"));
+        assert!(error("guides/none").ends_with("`outcry docs` lists the pages"));
         assert!(error("../internals/rules.md").contains("docs/internals/rules.md"));
     }
 

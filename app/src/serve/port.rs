@@ -37,7 +37,11 @@ impl Port {
     /// Binds the port and loads its certificate. This comes first, so that either fails before the recovery.
     pub(super) fn take(start: &mut Startup<'_>) -> Result<Port> {
         let address = start.config.local.listen;
-        let listener = bind(start, address, "choose another with --listen, or port 0")?;
+        let listener = bind(
+            start,
+            address,
+            "choose another with --listen, or add --listen 0 for a free port",
+        )?;
         let extra = start.config.local.extra_ports.iter().map(|port| {
             bind(start, SocketAddr::new(address.ip(), *port), "change server.extra_ports")
         });

@@ -6,15 +6,15 @@ mod requests;
 
 use std::io::Write;
 
-use anyhow::{Context, Result};
+use anyhow::{Result, anyhow};
 use clap::Args;
-use cli_support::text::decimal;
+use cli_support::text::{choices, decimal};
 use protocol::Amount;
 use protocol::instrument::AssetName;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::arguments::Settings;
-use crate::contact::AdminClient;
+use crate::contact::{AdminClient, Rejected};
 use crate::demo_account::ACCOUNT;
 pub use fault::{Fault, fault};
 pub use price::{Move, move_price};
@@ -43,15 +43,25 @@ pub fn deposit(args: &Deposit, out: &mut dyn Write) -> Result<()> {
             "account": args.account, "asset": asset.as_str(), "amount": amount.to_string(),
             "createsAsset": args.new_asset,
         });
-        client.request("POST", "deposits", &body).with_context(|| {
-            let hint = if args.new_asset {
-                ""
-            } else {
-                " (an asset that no symbol has needs --new-asset)"
-            };
-            format!("cannot deposit {asset}{hint}")
+        client.request("POST", "deposits", &body).map_err(|error| {
+            let is_unknown =
+                error.downcast_ref::<Rejected>().is_some_and(|rejected| rejected.status == 404);
+            let advice =
+                if is_unknown { advice_for_unknown_name(&client, &args.account) } else { None };
+            let advice = advice.map(|advice| format!(": {advice}")).unwrap_or_default();
+            anyhow!("cannot deposit {asset}: {error:#}{advice}")
         })?;
         writeln!(out, "deposited {} {asset} into {}", decimal(amount), args.account)?;
     }
     Ok(())
+}
+
+/// Either the account or the asset is unknown.
+fn advice_for_unknown_name(client: &AdminClient, account: &str) -> Option<String> {
+    let accounts = client.request("GET", "accounts", &Value::Null).ok()?;
+    let names = accounts.as_array()?.iter().filter_map(|entry| entry["name"].as_str());
+    if names.clone().any(|name| name == account) {
+        return Some("no symbol has it; to create it, add --new-asset".to_owned());
+    }
+    Some(choices(account, names))
 }

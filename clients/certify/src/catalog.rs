@@ -51,6 +51,11 @@ pub(crate) fn built_in(is_futures: bool) -> Result<Vec<Scenario>> {
 pub(crate) fn select(options: &Certify) -> Result<Vec<Scenario>> {
     let mut all = built_in(options.futures)?;
     for path in &options.scenario {
+        if let Some(known) =
+            all.iter().find(|known| *path == Path::new(&known.name) && !path.exists())
+        {
+            bail!("--scenario takes a file; for a built-in scenario, write --only {}", known.name);
+        }
         let scenario = read(path).with_context(|| format!("scenario {}", path.display()))?;
         let name = &scenario.name;
         ensure!(

@@ -131,7 +131,7 @@ impl NodeFile {
     pub fn read(storage: &dyn Storage, data: &Path) -> Result<NodeFile> {
         let path = data.join(NODE_NAME);
         let file = storage.open(&path, false).with_context(|| {
-            format!("{} is no data folder: cannot open {}", data.display(), path.display())
+            format!("{} is no data folder: name the one that the exchange printed at its start; cannot open {}", data.display(), path.display())
         })?;
         let length = file.length()?;
         if length > NODE_LENGTH_MAX {

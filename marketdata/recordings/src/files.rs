@@ -8,6 +8,7 @@ use crate::databento::OtherSchema;
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open::{Archive, Kind, home};
 use cli_support::progress::Progress;
+use marketdata::names::{Pair, split_at_quote};
 
 use crate::formats::{ContractData, Format};
 use crate::input::Input;
@@ -145,6 +146,12 @@ impl Files {
 
 /// The content of a file, of each member of an archive, or of each file in a folder at any depth.
 fn contents(named: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
+    if let Err(error) = named.path.metadata()
+        && error.kind() == std::io::ErrorKind::NotFound
+        && named.path.as_os_str() != "-"
+    {
+        anyhow::bail!("{named}: cannot read: {error}: {}", missing_file_advice(&named.path));
+    }
     if !named.path.is_dir() {
         return contents_of_file(named, options);
     }
@@ -265,6 +272,20 @@ fn in_folder(top: &Path) -> Result<BTreeSet<PathBuf>> {
         );
     }
     Ok(paths)
+}
+
+fn missing_file_advice(path: &Path) -> String {
+    let pair = Pair::parse(&path.to_string_lossy()).ok();
+    // Without a known quote asset, `data/old` would count as a pair.
+    let Some(pair) = pair.filter(|pair| split_at_quote(&pair.name()).is_some()) else {
+        return "name a file or a folder with market data; `outcry market fetch --help` says how to get some".to_owned();
+    };
+    let futures = if pair.is_contract { " --usdm" } else { "" };
+    format!(
+        "a recording is a file, not a symbol. Download one with `outcry market fetch {}{futures} --from 2024-01-01 --to 2024-01-31`. \
+         A backtest also takes `generated --symbols {pair}` in its place",
+        pair.name()
+    )
 }
 
 fn members(file: &Input) -> Result<Vec<Input>> {

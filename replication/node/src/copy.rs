@@ -77,7 +77,7 @@ pub(crate) fn copy_as(
     identity: Identity,
 ) -> Result<u64> {
     let is_free = fs::read_dir(into).map_or(!into.exists(), |mut files| files.next().is_none());
-    ensure!(is_free, "{} is not empty: name a folder that is, or none", into.display());
+    ensure!(is_free, "{} is not empty: name a new or empty folder for the copy", into.display());
     let new = StagingFolder::begin(into)?;
     let sequence = fill(from, data, part, &new.0, identity)?;
     new.finish(into)?;

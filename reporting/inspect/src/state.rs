@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
+use cli_support::text::choices;
 use engine::{Engine, OpenOrder, OpenPosition};
 use node::offline::Folder;
 use node::venue::VenueState;
@@ -73,10 +74,15 @@ impl<'a> StateView<'a> {
         let accounts: Vec<_> =
             accounts.filter(|(name, _)| is_wanted(&filter.account, name.as_str())).collect();
         if let (Some(symbol), true) = (&filter.symbol, symbols.is_empty()) {
-            bail!("there was no symbol {symbol} then");
+            let known = choices(symbol, venue.instruments.keys().map(|name| name.as_str()));
+            bail!("there was no symbol {symbol} then: {known}");
         }
         if let Some(account) = &filter.account {
-            ensure!(!accounts.is_empty(), "there was no account {account} then");
+            ensure!(
+                !accounts.is_empty(),
+                "there was no account {account} then: {}",
+                choices(account, venue.accounts.keys().map(|name| name.as_str()))
+            );
         }
         let is_shown = |order: &OpenOrder| {
             symbols.iter().any(|(_, id)| *id == order.request.instrument)
