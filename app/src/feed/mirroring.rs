@@ -52,7 +52,7 @@ pub(crate) fn listings(
     info!("asking for the filters of {}", sources.join(", "));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(feed::shell::listings(options)).map_err(|cause| {
-        anyhow!("cannot mirror {cause}; [feed] in `outcry docs reference/configuration` has addresses and a proxy")
+        anyhow!("cannot mirror {cause}; [feed] in `outcry docs reference/configuration` has addresses and a proxy. Without a network, start with --mirror generated-a:BTCUSDT")
     })
 }
 

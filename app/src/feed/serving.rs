@@ -50,8 +50,15 @@ impl PreparedFeed {
         mirrors.iter_mut().for_each(|it| it.set_mark_timeout(venues.session().mark_timeout_ns()));
         let signals = Signals::default();
         let ours = Signals { stop: signals.stop.clone(), snapshot: signals.snapshot.clone() };
-        let listener =
-            LogListener { log, mirrors, noted: 0, left_out: 0, since_ns: now_ns(), is_full: false };
+        let listener = LogListener {
+            log,
+            mirrors,
+            noted: 0,
+            left_out: 0,
+            since_ns: now_ns(),
+            is_full: false,
+            may_be_offline: true,
+        };
         let run = move || {
             let ended = run(&venues, listener, &ours).map(drop);
             if let Err(error) = &ended {
@@ -127,6 +134,8 @@ struct LogListener {
     since_ns: u64,
     /// The disk was full at the last attempt.
     is_full: bool,
+    /// No venue has sent a book yet, and the log has not named the generated venues.
+    may_be_offline: bool,
 }
 
 impl LogListener {
@@ -151,6 +160,10 @@ impl Listener for LogListener {
     fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<(), Failure> {
         self.mirrors.as_mut().map_or(Ok(()), |it| it.changes(receive_ns, changes))?;
         changes.iter().for_each(|change| self.log.append(change));
+        if self.may_be_offline {
+            self.may_be_offline =
+                !changes.iter().any(|change| matches!(change, FeedEvent::FeedBookCommitted(_)));
+        }
         self.publish(receive_ns)
     }
 
@@ -178,6 +191,11 @@ impl Listener for LogListener {
                 warn!("feed: {venue}/{market} {}: {note}", definition.symbol);
             }
             None => warn!("feed: {note}"),
+        }
+        if source.is_none() && std::mem::take(&mut self.may_be_offline) {
+            warn!(
+                "feed: no venue has sent a book yet; without a network, start with --feed generated"
+            );
         }
     }
 

@@ -255,7 +255,7 @@ impl Driver {
             let newer = self.parts.session.venue().newer_api_advice().filter(|_| is_gone);
             let newer = newer.map(|advice| format!("; {advice}")).unwrap_or_default();
             self.out.notes.push((None, format!("{venue} {market}: {error}{newer}")));
-            return self.lost(now, &error.to_string());
+            return self.lost(now, &error.reason());
         };
         self.out.notes.push((None, format!("{venue} {market}: {error}: {advice}")));
         let reason = format!("{error}: not served in this region");

@@ -10,7 +10,7 @@ pub enum Error {
     /// Not `http`, `https`, `ws` or `wss`, or without a host.
     #[error("not an address of the kind scheme://host: {url}")]
     Url { url: String },
-    /// The TCP connection to this address failed.
+    /// The TCP connection to this address failed. The kind `NotFound` means that the lookup of its host did.
     #[error("no connection to {address}: {error}")]
     Connect { address: String, error: io::Error },
     /// The certificate is invalid, or the handshake failed.
@@ -38,6 +38,19 @@ pub enum Error {
     /// An operation timed out.
     #[error("{what} took too long")]
     Timeout { what: &'static str },
+}
+
+impl Error {
+    /// A short text for the status of a source. The cause is first, because a long text loses its end.
+    pub(super) fn reason(&self) -> String {
+        match self {
+            Error::Connect { address, error } if error.kind() == io::ErrorKind::NotFound => {
+                format!("DNS lookup failed: {address}")
+            }
+            Error::Connect { address, error } => format!("{}: {address}", error.kind()),
+            other => other.to_string(),
+        }
+    }
 }
 
 impl From<hyper::Error> for Error {

@@ -279,7 +279,9 @@ async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> std::io::Result<Str
 
 /// Tries the host's addresses in their order, and takes the first that connects.
 async fn tcp(target: &Target) -> std::io::Result<Box<dyn Duplex>> {
-    let mut addresses = lookup_host((target.host.as_str(), target.port)).await?;
+    let mut addresses = lookup_host((target.host.as_str(), target.port))
+        .await
+        .map_err(|error| std::io::Error::new(std::io::ErrorKind::NotFound, error))?;
     let mut attempts = FuturesUnordered::new();
     let mut last_error = std::io::Error::other("the host has no address");
     loop {
