@@ -49,7 +49,11 @@ pub(crate) fn listings(
     sources: &[String],
     options: &FeedOptions,
 ) -> Result<Vec<(Listing, Description)>> {
-    info!("asking for the filters of {}", sources.join(", "));
+    // Only a real venue can take a while.
+    if options.markets.iter().any(|market| super::generated::api_of(market.venue.name()).is_none())
+    {
+        info!("asking for the filters of {}", sources.join(", "));
+    }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(feed::shell::listings(options)).map_err(|cause| {
         anyhow!("cannot mirror {cause}; [feed] in `outcry docs reference/configuration` has addresses and a proxy. Without a network, start with --mirror generated-a:BTCUSDT")

@@ -19,11 +19,12 @@ const ROLES: [Role; 4] = [Role::Leader, Role::Follower, Role::Learner, Role::Unr
 /// A heading, and the text of its cells.
 type Column = (&'static str, fn(&Row) -> String);
 
+const P99_HEADING: &str = "p99 failover";
 const TARGET_HEADING: &str = "Target, median / p99";
 const COLUMNS: [Column; 12] = [
     ("Runs", |row| row.runs.to_string()),
     ("Median failover", |row| format!("{} ms", milliseconds(row.first_us[0]))),
-    ("p99 failover", |row| format!("{} ms", milliseconds(row.first_us[1]))),
+    (P99_HEADING, |row| format!("{} ms", milliseconds(row.first_us[1]))),
     ("Longest failover", |row| format!("{} ms", milliseconds(row.first_us[2]))),
     (TARGET_HEADING, |row| {
         let target =
@@ -133,6 +134,7 @@ fn time(us: u64) -> String {
 fn tables(report: &Report, enforce_targets: bool) -> String {
     let mut columns = COLUMNS.to_vec();
     columns.retain(|(name, _)| enforce_targets || *name != TARGET_HEADING);
+    columns.retain(|(name, _)| enforce_targets || report.has_p99() || *name != P99_HEADING);
     let triangle = if enforce_targets { "A triangle: a target was missed. " } else { "" };
     let rejections = match report.total.rejected() {
         0 => String::new(),

@@ -123,6 +123,11 @@ impl Report {
         self.all_violations().is_empty()
     }
 
+    /// With fewer runs, the p99 of the failover times is only their maximum.
+    pub(crate) fn has_p99(&self) -> bool {
+        self.rows.iter().any(|row| row.runs >= 100)
+    }
+
     /// The violations of the guarantees about orders, and then those that the other checks have found.
     pub(crate) fn all_violations(&self) -> Vec<String> {
         let of_checks = self.checks.iter().flat_map(|check| check.verdict.failures());

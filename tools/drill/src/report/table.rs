@@ -9,11 +9,12 @@ use crate::verdict::{Check, Verdict};
 /// A column: heading, width, and the text of its cells.
 type Column = (&'static str, usize, fn(&Row) -> String);
 
+const P99_HEADING: &str = "p99 ms";
 const TARGET_HEADING: &str = "target ms";
 const COLUMNS: [Column; 11] = [
     ("runs", 6, |row| row.runs.to_string()),
     ("p50 ms", 9, |row| milliseconds(row.first_us[0])),
-    ("p99 ms", 9, |row| milliseconds(row.first_us[1])),
+    (P99_HEADING, 9, |row| milliseconds(row.first_us[1])),
     ("max ms", 9, |row| milliseconds(row.first_us[2])),
     (TARGET_HEADING, 11, |row| {
         let target = |it: FailoverTarget| format!("{}/{}", it.p50_us / 1_000, it.p99_us / 1_000);
@@ -58,6 +59,7 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     let Report { nodes, seconds, load, total, commands, rows, left_out, checks, .. } = report;
     let mut columns = COLUMNS.to_vec();
     columns.retain(|(name, ..)| enforce_targets || *name != TARGET_HEADING);
+    columns.retain(|(name, ..)| enforce_targets || report.has_p99() || *name != P99_HEADING);
     let mut text = format_rows("what happened", &columns, rows);
     text += &format_rows("what clients saw", &CLIENT_COLUMNS, rows);
     text += &format!(
