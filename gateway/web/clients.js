@@ -3,7 +3,6 @@ import { copy, h, set, setAttr } from './base.js';
 import { S, admin } from './net.js';
 
 const http = location.origin;
-const ws = http.replace(/^http/, 'ws');
 
 const ANY_BOT = 'any bot';
 
@@ -17,20 +16,17 @@ function execLines(demoFolder) {
 
 /** @type {Record<string, string>} */
 const LINES = {
-  ccxt: `http, ws = "${http}", "${ws}"
-# Replace every URL, or some calls go to the real Binance.
-def local(url):
-    if isinstance(url, dict):
-        return {name: local(it) for name, it in url.items()}
-    host = ws if url.startswith("ws") else http
-    return host + "/" + url.split("/", 3)[3]
-
-api = exchange.urls["api"] = local(exchange.urls["api"])
-if "ws" in api:
-    api["ws"]["spot"] += "/stream"`,
+  ccxt: '# See `outcry docs start/clients`.',
   curl: `curl "${http}/api/v3/depth?symbol=BTCUSDT&limit=5"
 curl -N "${http}/stream/sse?streams=btcusdt@trade"`,
 };
+
+async function ccxtLines() {
+  const response = await fetch('/page/ccxt-recipe.txt');
+  if (!response.ok) throw new Error(response.statusText);
+  const recipe = (await response.text()).replace(/http:[/\d.:]+/, () => http);
+  return `# Call point(ccxt.binance(…)). It replaces every URL, so that no request goes to Binance.\n${recipe}`;
+}
 
 /** A client selector, and the snippet for the selected client. */
 export function clients() {
@@ -53,6 +49,11 @@ export function clients() {
     snippets[ANY_BOT] = execLines(demoFolder);
     choose(chosen);
   };
+  const addRecipe = (/** @type {string} */ recipe) => {
+    snippets.ccxt = recipe;
+    choose(chosen);
+  };
+  ccxtLines().then(addRecipe, () => {});
   // Without a response, the command with --url stays, and that works too.
   if (S.isOperator) admin('state').then(addFolder, () => {});
   return [h('div', { class: 'choice' }, ...buttons, h('span', { class: 'grow' }), take), lines];

@@ -108,6 +108,7 @@ fn serve(
     let mut gateway_thread = GatewayThread::open(start, port, joined, &sealer)?;
     gateway_thread.announce(start, false)?;
     banner!("  slot           {}, beside the node", producer.number);
+    gateway_thread.announce_ccxt_recipe();
     write_ready_file(start.args, &start.config.local, Some(gateway_thread.address))?;
     let mut down_since = None;
     while !signals.stop.load(Ordering::Acquire) && gateway_thread.supervise().is_ok() {

@@ -342,11 +342,17 @@ impl GatewayThread {
             "  your bot       outcry exec --data {} -- COMMAND",
             shell_word(&start.data().to_string_lossy())
         );
-        banner!(
-            "  ccxt           ex.urls['api'] = json.loads(re.sub(r'(http|ws)s?://[^/\"]+', \
-             r'\\1://{address}', json.dumps(ex.urls['api'])))"
-        );
         Ok(())
+    }
+
+    /// The end of a demo's banner. It is not indented, so that it can be pasted.
+    pub(super) fn announce_ccxt_recipe(&self) {
+        if self.demo.is_some() {
+            let recipe = gateway::ccxt_recipe(&format!("http://{}", self.address));
+            banner!(
+                "  ccxt           without exec, paste this and call point(ccxt.binance(…)):\n\n{recipe}"
+            );
+        }
     }
 
     /// Must be called periodically. Fails if the gateway has ended; [`GatewayThread::stop`] returns the reason.

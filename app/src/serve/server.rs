@@ -154,6 +154,7 @@ impl Server {
         }
         standby::announce(start);
         start.sources.iter().for_each(|it| it.announce(start.admin_token.is_some()));
+        self.client_gateway.iter().for_each(GatewayThread::announce_ccxt_recipe);
         write_ready_file(
             start.args,
             &start.config.local,

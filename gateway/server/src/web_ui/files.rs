@@ -44,6 +44,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "icon.svg" SVG,
     "inter.woff2" FONT,
     "OFL.txt" TEXT,
+    "ccxt-recipe.txt" TEXT,
     "accounts.js" SCRIPT,
     "base.js" SCRIPT,
     "book.js" SCRIPT,
