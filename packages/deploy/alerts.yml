@@ -1,4 +1,4 @@
-# Prometheus alerts on the metrics of GET /metrics (docs/reference/metrics.md, "What to watch").
+# Prometheus alerts on the metrics of GET /metrics (docs/reference/metrics.md).
 # Scrape the nodes of one cluster as one job. A target counts as a node if it has been scraped in the last day,
 # or if the name of its job contains "outcry".
 groups:

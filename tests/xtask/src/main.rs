@@ -177,6 +177,7 @@ fn golden(root: &Path) -> Result<()> {
         ("outcry", "determinism"),
         ("outcry", "records_page"),
         ("outcry", "report_page"),
+        ("gateway", "metrics_page"),
     ] {
         Selection { package, filter }.run(root, "test", &[("UPDATE_GOLDEN", "1")])?;
     }

@@ -28,13 +28,10 @@ fn parse_metrics(text: &str) -> Metrics {
     (kinds, values)
 }
 
-/// The metric names in the first column of the manual's table.
+/// The metric names in the manual.
 fn documented() -> BTreeSet<String> {
     let page = read("docs/reference/metrics.md");
-    let (_, table) = page.split_once("| metric | meaning |").unwrap();
-    let rows = table.lines().skip(2).take_while(|line| line.starts_with('|'));
-    let first = rows.filter_map(|row| row.trim_matches('|').split('|').next());
-    let names = first.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+    let names = page.lines().filter_map(|line| line.strip_prefix("- `")?.split('`').next());
     names.map(|name| format!("outcry_{name}")).collect()
 }
 
