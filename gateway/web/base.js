@@ -243,6 +243,23 @@ export const color = (name) =>
     .getPropertyValue('--' + name)
     .trim());
 
+/** The smallest step of 1, 2 or 5 times a power of ten that is not below `least`. @param {number} least */
+export function roundStep(least) {
+  const power = 10 ** Math.floor(Math.log10(least));
+  return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= least) ?? power;
+}
+
+/**
+ * The round values in a range, for an axis, and the decimal places that they need.
+ * @param {number} low @param {number} high
+ */
+export function axisValues(low, high, stepsMax = 4) {
+  const step = roundStep((high - low || 1) / stepsMax);
+  const first = Math.ceil(low / step);
+  const values = Array.from({ length: Math.floor(high / step) - first + 1 }, (_, index) => (first + index) * step);
+  return { values, places: Math.max(0, -Math.floor(Math.log10(step) + 1e-9)) };
+}
+
 export function repaint() {
   palette = {};
   emit('size', null);

@@ -13,6 +13,7 @@ import {
   on,
   plural,
   prepareCanvas,
+  roundStep,
   setAttr,
   throttle,
 } from './base.js';
@@ -129,9 +130,7 @@ function tag({ context, right }, at, price) {
 
 /** A grid step of 1, 2 or 5 times a power of ten that gives about five lines. @param {number} span */
 function gridOf(span) {
-  const power = 10 ** Math.floor(Math.log10(span / 6));
-  const grid = [1, 2, 5, 10].map((it) => it * power).find((it) => it >= span / 6) ?? power;
-  return Math.max(grid, 10 ** -instrument().price);
+  return Math.max(roundStep(span / 6), 10 ** -instrument().price);
 }
 
 /** Draws the grid, the open orders and the last price. @param {Plot} plot @param {number} last */

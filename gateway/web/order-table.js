@@ -1,5 +1,5 @@
 // The tables of orders and rejected requests in the Trade view and in the Orders view.
-import { $, arrange, clock, dateTime, draw, emit, h, on, set, setAttr, size, throttle } from './base.js';
+import { $, arrange, clock, dateTime, draw, emit, h, on, plural, set, setAttr, size, throttle } from './base.js';
 import { clients } from './clients.js';
 import { hitsOf } from './faults.js';
 import { amountOf, filledOf, priceOf, reasonOf, statusLabel, stopOf, titleOf, typeOf } from './order-text.js';
@@ -51,7 +51,7 @@ function drawOrders() {
   }
   // Open orders come first, so rejections may be out of sight.
   const rejected = all.filter((it) => it.refusal).length;
-  set($('open'), all.length ? `${open().length} open${rejected ? `, ${rejected} rejected` : ''}` : '');
+  set($('open'), all.length ? `${open().length} open${rejected ? `, ${plural(rejected, 'rejected request')}` : ''}` : '');
   $('hint').hidden = !all.length;
   $('cancel-all').hidden = !S.isOperator;
   $('cancel-all').disabled = !open().length;

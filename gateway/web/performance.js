@@ -47,7 +47,7 @@ const FIGURES = [
   ['winRate', 'Win rate', share],
   ['makerShare', 'Maker share', share],
   ['maxVolumeShare', 'Share of volume', share],
-  ['rejectedOrders', 'Rejected orders', grouped],
+  ['rejectedOrders', 'Rejected new orders', grouped],
 ];
 
 const ONLY_FUTURES = ['funding', 'liquidations'];

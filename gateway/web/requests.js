@@ -8,8 +8,9 @@ const ROWS_MAX = 300;
 const ROUTINE = /\b(timestamp|recvWindow|signature|apiKey)=\S*/g;
 
 const unavailable = h('p', { class: 'explanation' });
-const problemList = h('ul', { class: 'log problems' });
-const problems = h('section', { hidden: true }, h('h3', {}, 'Problems'), problemList);
+const problemList = h('ul', { class: 'log problems', tabindex: 0, 'aria-label': 'Problems' });
+const problemHeading = h('h3');
+const problems = h('section', { hidden: true }, problemHeading, problemList);
 const errorsOnly = h('input', { type: 'checkbox', onchange: () => drawRequests() });
 const requestList = h('ol', { class: 'log requests' });
 const noRequests = h('p', { class: 'explanation' });
@@ -80,6 +81,7 @@ function drawProblems(found) {
   const text = JSON.stringify(found);
   if (text === shownProblems) return;
   shownProblems = text;
+  set(problemHeading, `Problems (${found.length})`);
   problems.hidden = found.length === 0;
   const row = (/** @type {Problem} */ { text, count, advice }) =>
     h('li', {}, h('span', { class: 'num warn' }, plural(count, 'time')), h('div', {}, h('b', {}, text), h('p', {}, advice)));

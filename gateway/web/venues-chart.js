@@ -1,9 +1,10 @@
 // The chart of the venues view: the mid price of each venue, and below it the order book imbalance.
-import { clock, color, fill, grouped, h, prepareCanvas, signed } from './base.js';
+import { axisValues, clock, color, fill, grouped, h, prepareCanvas, signed } from './base.js';
 
 const SAMPLES_KEPT = 300;
 const AXIS = 76;
-const COLORS = ['buy', 'sell', 'ink3', 'warn', 'ink'];
+/** Blue and orange mean bids and asks. */
+const COLORS = ['venue-a', 'venue-b', 'ink3', 'warn', 'ink'];
 /** On a shared price axis, the venue that moves most must fill this part of the height. */
 const MOVE_SHARE_MIN = 0.4;
 const BASIS_POINTS = 10_000;
@@ -60,7 +61,7 @@ const pricesOf = (samples) => samples.flatMap(({ price }) => price ?? []);
  * @typedef {object} Scale
  * @property {number} high
  * @property {number} low
- * @property {(value: number) => string} label
+ * @property {(value: number, places: number) => string} label
  * @property {(sample: Sample, samples: Sample[]) => number | null} valueOf
  */
 
@@ -78,7 +79,7 @@ function priceScale(places) {
     return {
       high: Math.max(...all) + tick,
       low: Math.min(...all) - tick,
-      label: (price) => grouped(price.toFixed(places), places),
+      label: (price, needed) => grouped(price.toFixed(needed), needed),
       valueOf: ({ price }) => price,
     };
   }
@@ -88,7 +89,7 @@ function priceScale(places) {
   return {
     high: reach,
     low: -reach,
-    label: (value) => `${signed(value, 1)} bps`,
+    label: (value, needed) => `${signed(value, needed)} bps`,
     valueOf: ({ price }, samples) => price && change(price, samples.find((first) => first.price)?.price ?? price),
   };
 }
@@ -121,11 +122,12 @@ export function drawChart(places) {
   /** A line has a gap where its book was not synced. @param {number} top @param {number} bottom @param {Scale} scale */
   function drawPane(top, bottom, { high, low, label, valueOf }) {
     const y = (/** @type {number} */ value) => top + ((high - value) / (high - low)) * (bottom - top);
-    for (const value of [high, (high + low) / 2, low]) {
+    const { values, places } = axisValues(low, high, 5);
+    for (const value of values) {
       context.fillStyle = color('line');
       context.fillRect(0, Math.round(y(value)), width - AXIS, 1);
       context.fillStyle = color('ink3');
-      context.fillText(label(value), width - AXIS + 8, y(value));
+      context.fillText(label(value, places), width - AXIS + 8, y(value));
     }
     [...series.values()].forEach((samples, index) => {
       let isDrawing = false;

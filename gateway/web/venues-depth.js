@@ -1,9 +1,10 @@
 // The depth chart of the consolidated book: the total quantity from the best price up to each price.
-import { color, grouped, h, prepareCanvas } from './base.js';
+import { axisValues, color, grouped, h, prepareCanvas } from './base.js';
 
 const AXIS = 76;
 const TOP = 8;
 const BOTTOM = 24;
+const LABEL_WIDTH = 80;
 
 const canvas = /** @type {HTMLCanvasElement} */ (
   h('canvas', { role: 'img', 'aria-label': 'Depth of the consolidated book' })
@@ -18,8 +19,8 @@ function accumulate(levels) {
   return levels.map(([price, quantity]) => ({ price: Number(price), total: (total += Number(quantity)) }));
 }
 
-/** @param {{ bids: Level[], asks: Level[] }} book @param {number} pricePlaces @param {number} quantityPlaces */
-export function drawDepth(book, pricePlaces, quantityPlaces) {
+/** @param {{ bids: Level[], asks: Level[] }} book */
+export function drawDepth(book) {
   const prepared = prepareCanvas(canvas);
   const sides = { buy: accumulate(book.bids), sell: accumulate(book.asks) };
   const all = [...sides.buy, ...sides.sell];
@@ -31,11 +32,12 @@ export function drawDepth(book, pricePlaces, quantityPlaces) {
   const x = (/** @type {number} */ price) => ((price - low) / (high - low || 1)) * (width - AXIS);
   const y = (/** @type {number} */ total) => height - BOTTOM - (total / most) * (height - BOTTOM - TOP);
 
-  for (const total of [0, most / 2, most]) {
+  const totals = axisValues(0, most);
+  for (const total of totals.values) {
     context.fillStyle = color('line');
     context.fillRect(0, Math.round(y(total)), width - AXIS, 1);
     context.fillStyle = color('ink3');
-    context.fillText(grouped(total.toFixed(quantityPlaces), quantityPlaces), width - AXIS + 8, y(total));
+    context.fillText(grouped(total.toFixed(totals.places), totals.places), width - AXIS + 8, y(total));
   }
   for (const [side, steps] of Object.entries(sides)) {
     let before = 0;
@@ -53,15 +55,10 @@ export function drawDepth(book, pricePlaces, quantityPlaces) {
     context.fillStyle = color(`${side}-back`);
     context.fill();
   }
-  /** @type {[CanvasTextAlign, number][]} */
-  const labels = [
-    ['left', low],
-    ['center', (low + high) / 2],
-    ['right', high],
-  ];
+  const { values, places } = axisValues(low, high, Math.min(8, (width - AXIS) / LABEL_WIDTH));
   context.fillStyle = color('ink3');
-  for (const [align, price] of labels) {
-    context.textAlign = align;
-    context.fillText(grouped(price.toFixed(pricePlaces), pricePlaces), x(price), height - 8);
+  for (const price of values) {
+    context.textAlign = x(price) < LABEL_WIDTH / 3 ? 'left' : 'center';
+    context.fillText(grouped(price.toFixed(places), places), x(price), height - 8);
   }
 }

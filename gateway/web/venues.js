@@ -109,7 +109,7 @@ function drawVenues() {
     bars.forEach((bar, depth) => imbalanceBar(bar, it.obi[depth]?.obi));
   });
   drawChart(price);
-  drawDepth(consolidated, price, places(1));
+  drawDepth(consolidated);
   drawLadder(price, places(1));
 }
 

@@ -36,6 +36,23 @@ assert.equal(await page.locator('.requests li').count(), 3);
 await page.setViewportSize(SIZES.phone);
 await isInView(page, '.problems li');
 await picture(page, 'requests-phone');
+
+for (let route = 0; route < 20; route += 1) await fetch(`${exchange.origin}/api/v3/missing${route}`);
+await has(page, '.problems', /missing19/);
+for (const size of [SIZES.phone, { width: 1280, height: 720 }]) {
+  await page.setViewportSize(size);
+  const { y, height } = await page.locator('.requests li').first().boundingBox();
+  assert.ok(y + height < size.height, 'the problems leave no room for the requests');
+  await picture(page, `requests-many-${size.width}`);
+}
+
+await exchange.send('A', 'order', { ...ORDER, side: 'SELL', quantity: '0.001' });
+await page.click('.views [href="#trade"]');
+await page.locator('#own-fills [data-side=sell]').waitFor();
+const bar = await page.locator('.chart-bar').boundingBox();
+const button = await page.locator('#price-move button').last().boundingBox();
+assert.ok(button.x + button.width <= bar.x + bar.width, 'a button that moves the price is cut off');
+await picture(page, 'price-move-1280');
 isSilent(page);
 
 await page.context().close();
