@@ -22,6 +22,7 @@ async function checkZoom(page) {
   await chart.scrollIntoViewIfNeeded();
   const { x, y, width, height } = await chart.boundingBox();
   await page.mouse.move(x + width * 0.6, y + height / 2);
+  await has(page, '.pointer', /^2024-03-02 04:.*The bot: [\d,]+\.\d\d/);
   await page.mouse.down();
   await page.mouse.move(x + width * 0.9, y + height / 2);
   await page.mouse.up();
@@ -35,6 +36,7 @@ async function checkZoom(page) {
 async function checkComparison(page) {
   assert.match(await text(page, '.inputs'), /ABCUSDT_1h\.csv.*2024-03-01.*2024-03-02/s);
   assert.equal(await page.locator('svg.plot path[class^=rank-]').count(), 4, 'each row has an equity curve');
+  await has(page, '.key.rank-other', /=/);
   const isCut = await page.locator('.results').evaluate((table) => table.scrollWidth > table.clientWidth);
   assert.ok(!isCut, 'the table of results must be scrolled sideways');
 }

@@ -56,13 +56,18 @@ impl Comparison {
             ranked.retain(|combination| !combination.has_impossible_data());
         }
         let curves = ranked.iter().filter_map(|row| Some((row, row.equity_curve()?)));
+        let curves = Vec::from_iter(curves.take(CURVES_MAX));
         let mut lines = Vec::new();
         let mut legend = String::new();
-        for ((combination, curve), rank) in curves.take(CURVES_MAX).zip(1..) {
+        for ((combination, curve), rank) in curves.iter().zip(1..) {
             let class =
                 if rank <= NAMED_CURVES { format!("rank-{rank}") } else { "rank-other".into() };
-            let name =
-                if rank <= NAMED_CURVES { self.name_of(combination) } else { "Next rows".into() };
+            let has_own_style = rank <= NAMED_CURVES || curves.len() == NAMED_CURVES + 1;
+            let name = if has_own_style {
+                self.name_of(combination)
+            } else {
+                format!("The next {} rows", curves.len() - NAMED_CURVES)
+            };
             if rank <= NAMED_CURVES + 1 {
                 legend += &format!("<span class=\"key {class}\">{}</span>", escaped(&name));
             }

@@ -229,6 +229,33 @@ function drag(svg, pressed) {
   };
 }
 
+/** Shows the value of each named line at the pointer. @param {SVGSVGElement} svg @param {Chart} chart @param {PointerEvent} event */
+function showValues(svg, { lines = [], isDrawdown }, event) {
+  hideValues();
+  if (!lines.length) return;
+  const { left, width, height } = svg.getBoundingClientRect();
+  const x = Math.min(Math.max(event.clientX - left, 0), width);
+  const time = span.from + (x / width) * (span.to - span.from);
+  const texts = [timeText(time)];
+  // The most important line is the last. Lines that share their style have no name.
+  for (const line of [...lines].reverse()) {
+    const point = line.points.findLast(([at]) => at <= time);
+    if (!point || lines.some((other) => other !== line && other.class === line.class)) continue;
+    const name = svg.parentElement?.querySelector(`.key.${line.class}`)?.textContent;
+    const digits = isDrawdown || Math.abs(point[1]) >= 100 ? 2 : 6;
+    const value = point[1].toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: digits });
+    texts.push(`${name ? `${name}: ` : ''}${value}${isDrawdown ? ' %' : ''}`);
+  }
+  const isLeft = x < width / 2;
+  const group = add(svg, 'g', { class: 'pointer', 'text-anchor': isLeft ? 'start' : 'end' });
+  add(group, 'line', { x1: x, x2: x, y2: height });
+  texts.forEach((text, row) => add(group, 'text', { x: x + (isLeft ? 8 : -8), y: 32 + 16 * row }, text));
+}
+
+function hideValues() {
+  section.querySelector('.pointer')?.remove();
+}
+
 /** @param {KeyboardEvent} event */
 function zoomByKey(event) {
   /** How far each end moves, in quarters of the span. @type {Record<string, [number, number]>} */
@@ -246,7 +273,11 @@ showAll.textContent = 'Show all';
 showAll.onclick = () => zoom(runFrom, runTo);
 zoomBar.append(spanText, showAll);
 section.prepend(zoomBar);
-for (const { svg } of plots) {
+for (const { svg, chart } of plots) {
+  svg.addEventListener('pointermove', (event) => showValues(svg, chart, event));
+  svg.addEventListener('pointerdown', (event) => showValues(svg, chart, event));
+  // After a tap the values stay, because the finger has covered them.
+  svg.onpointerleave = (event) => event.pointerType === 'touch' || hideValues();
   svg.tabIndex = 0;
   svg.onpointerdown = (event) => event.button === 0 && drag(svg, event);
   svg.ondblclick = () => zoom(runFrom, runTo);
