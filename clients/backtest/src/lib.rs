@@ -13,6 +13,7 @@ pub mod progress;
 pub mod requests;
 mod revaluation;
 pub mod review;
+pub mod sample;
 pub mod skip_idle;
 #[cfg(test)]
 mod tests;
