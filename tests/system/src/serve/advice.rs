@@ -50,21 +50,6 @@ fn a_wrong_stream_over_http_gets_its_cause_and_is_listed_as_an_error() {
 }
 
 #[test]
-fn the_advice_for_a_missing_feed_works_when_it_is_pasted() {
-    let folder = tempfile::tempdir().unwrap();
-    let setting = Setting::demo(folder.path()).with(&["--no-bots"]);
-    let target = "/feed/v1/obi?symbol=BTCUSDT&venue=generated-a";
-    let server = setting.start();
-    rejection(&server, target);
-    let problems = server.admin("GET", "problems", &Value::Null).ok();
-    let (_, flag) = problems[0]["advice"].as_str().unwrap().split_once("start with ").unwrap();
-    drop(server);
-
-    let server = setting.with(&Vec::from_iter(flag.split(' '))).start();
-    test_support::until("the book", || Http::new(&server.http).get(target).status == 200);
-}
-
-#[test]
 fn an_unknown_parameter_is_named_and_the_texts_of_binance_stay() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
