@@ -100,8 +100,6 @@ def test_the_example_of_the_guide_prints_what_the_page_shows(run, tmp_path):
     result = run("sh", "-c", block(page, "sh", "certify"))
     assert result.returncode == 1
     assert_printed(block(page, "text", "certify"), result.stdout)
-    _, output_in_readme = block("README.md", "text", "certify").split("\n", 1)
-    assert_printed(output_in_readme, result.stdout)
     assert "timeout-placed" in (tmp_path / "bot.html").read_text()
 
 

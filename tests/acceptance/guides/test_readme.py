@@ -1,18 +1,21 @@
 """Runs the examples of README.md as they are written. Only the steps that build and install are left out."""
 
 import re
+import shutil
 
 import pytest
-from support.commands import background
+from support.commands import run
 from support.exchange import demo
 from support.manual import assert_printed, block, blocks
 from support.mock_venue import mock_venue
 from support.paths import ROOT
+from support.skips import skip
+from support.soak import IS_SOAK
 from support.wait import until
 
 PAGE = "README.md"
 # A new example on the page fails here, until it has a name and a test.
-SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, SUBSCRIBE, EXEC, PYTEST, BACKTEST = (
+CERTIFY, SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, SUBSCRIBE, EXEC, PYTEST, BACKTEST = (
     text.replace("cargo run --release -- ", "outcry ")
     for _, text in blocks(PAGE, "sh")
     if not re.search("cargo xtask|pip install", text)
@@ -28,52 +31,47 @@ def built_clone(binary, terminal):
     del terminal.env["PYTHONPATH"]
 
 
-def test_the_second_terminal_finds_the_program_that_was_built(terminal):
-    with terminal.serve(SERVE):
-        assert terminal.run(SECOND_TERMINAL + "command -v outcry") == f"{terminal.folder}/target/release/outcry\n"
+def test_the_page_is_short():
+    assert len((ROOT / PAGE).read_text().splitlines()) <= 200
 
 
-def test_ccxt_gets_a_price_at_its_default_url(terminal):
-    assert float(terminal.run(EXEC).splitlines()[-1]) > 0
+@pytest.mark.parametrize("shell", ["bash", "zsh"])
+def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factory):
+    if shutil.which(shell) is None:
+        skip(shell, "it is not installed; `.ci/tools --all` installs it")
 
+    def paste(commands):
+        return run(shell, "-ec", commands, cwd=terminal.folder, env=terminal.env)
 
-def test_the_websocket_bot_prints_its_execution_reports(terminal):
-    with terminal.serve(SERVE):
-        assert terminal.run(SECOND_TERMINAL + BOT) == block(PAGE, "text", "bot")
-
-
-def test_the_failover_drill_passes(terminal):
-    shown_without_times = re.sub(r" +\d+\.\d", "…", block(PAGE, "text", "drill"))
-    assert_printed(shown_without_times, terminal.run(DRILL))
-
-
-def test_the_subscription_has_the_imbalance_of_both_venues(binary, terminal, tmp_path):
-    received = tmp_path / "received.txt"
-    received.touch()
-    subscribe = ["sh", "-ec", f"exec {SUBSCRIBE.strip()} >{received}"]
-
-    def synced_venues():
-        return set(re.findall(r'"v":"(\w+)".*"st":"synced".*}}\n', received.read_text()))
-
+    assert_printed(block(PAGE, "text", "certify"), paste(f"! {CERTIFY}"))
+    with terminal.serve(SERVE) as exchange:
+        assert paste(SECOND_TERMINAL + "command -v outcry") == f"{terminal.folder}/target/release/outcry\n"
+        assert paste(SECOND_TERMINAL + BOT) == block(PAGE, "text", "bot")
+        first_key = exchange.env["KEY_A"]
+        # The full load would leave no CPU for the tests that run beside this one.
+        drill = DRILL if IS_SOAK else DRILL.replace("43000", "1000")
+        assert_printed(re.sub(r" +\d+\.\d|; the load.*", "…", block(PAGE, "text", "drill")), paste(drill))
     with (
-        demo(binary, tmp_path / "source") as source,
+        demo(binary, tmp_path_factory.mktemp("source")) as source,
         mock_venue() as bitget,
         terminal.serve(
             SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget.urls
         ) as exchange,
-        background(subscribe, cwd=terminal.folder, env=terminal.env | exchange.env),
     ):
-        until(lambda: synced_venues() == {"binance", "bitget"}, "the books of both venues")
-    assert_printed(block(PAGE, "text", "subscription"), received.read_text())
+        assert exchange.env["KEY_A"] == first_key, "the second terminal has outdated keys"
 
+        def both_venues():
+            printed = paste(SECOND_TERMINAL + SUBSCRIBE)
+            return {"binance", "bitget"} <= set(re.findall(r'"v":"(\w+)".*"st":"synced".*}}\n', printed)) and printed
 
-def test_the_pytest_example_passes(terminal):
-    (terminal.folder / "test_timeout.py").write_text(block(PAGE, "python"))
-    assert "1 passed" in terminal.run(PYTEST)
-
-
-def test_the_backtest_reports_profit_drawdown_and_fees(terminal):
-    printed = terminal.run(BACKTEST)
+        assert_printed(block(PAGE, "text", "subscription"), until(both_venues, "the books of both venues"))
+        paste("outcry move SOLUSDT -1%; outcry requests --once; outcry deposit USDT=1; outcry fault list")
+        assert float(paste(EXEC).splitlines()[-1]) > 0
+        (terminal.folder / "test_timeout.py").write_text(block(PAGE, "python"))
+        assert "1 passed" in paste(PYTEST)
+        printed = paste(BACKTEST)
     assert_printed(block(PAGE, "text", "backtest"), printed)
     assert "Fees" in printed
     assert "Warning" not in printed
+    assert "made-up prices" in printed
+    assert "made-up prices" in (terminal.folder / "result.html").read_text()
