@@ -1,4 +1,17 @@
 //! Waiting in tests. A test waits for a condition, because no fixed time is long enough on a busy machine.
+//!
+//! CI runs the tests on a loaded machine, where any thread can stand still for a second or more. A test must pass
+//! there too:
+//!
+//! | instead of | write |
+//! |---|---|
+//! | waiting for one thing and asserting another | `test_support::until` for the asserted condition itself |
+//! | an upper limit on elapsed time | a setup in which the wrong behavior never ends. Lower limits are safe |
+//! | a count that is reached in a fixed time | a wait for that count |
+//! | reading a socket until it is silent | a request whose response must follow the messages (`Socket::events_so_far`) |
+//! | finding a free port and binding it later | port 0, or `ReservedPort`. `closed_address` is a port that rejects connections |
+//! | assuming that a rate limit's window lasts | `avoid_end_of_window` |
+//! | reading a cluster's leader once | `cluster::leader`, and the long election timeout of `cluster::setting` |
 
 use std::fmt::Display;
 use std::thread;
