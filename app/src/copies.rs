@@ -53,6 +53,11 @@ fn write_extent(source: &Folder, copy: &Path, last: u64, out: &mut dyn Write) ->
 
 /// `outcry restore`: creates a data folder from a backup, which is left unchanged.
 pub fn restore(from: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
+    anyhow::ensure!(
+        from.exists(),
+        "cannot restore {}: name a folder that `outcry backup` has made",
+        from.display()
+    );
     backup(from, to, out).with_context(|| format!("cannot restore {}", from.display()))
 }
 

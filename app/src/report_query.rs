@@ -59,6 +59,15 @@ impl From {
         let find = if self.url.is_empty() { data_folder::find } else { data_folder::newest };
         let data = self.data.clone().unwrap_or_else(find);
         let target = Target::parse(&self.url, &data, None)?;
+        let file = data.join("report.db");
+        if self.url.is_empty() && !file.exists() && data.join("node").exists() {
+            bail!(
+                "{} is not there: `outcry run report {}` makes it from the exchange's log, and so does a start with \
+                 --set report.enabled=true",
+                file.display(),
+                crate::running::data_flag(&data)
+            );
+        }
         if (self.url.is_empty() || self.data.is_some())
             && let Ok(folder) = Folder::open(&data)
             && let Err(error) = check_belongs(&target, &folder)

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use bot_runner::start_advice;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use cli_support::escape::escaped;
 use cli_support::text::shell_word;
@@ -15,13 +16,16 @@ const SYNONYMS: &[(&str, &str)] = &[
     ("start", "serve --demo"),
     ("start", "serve"),
     ("up", "serve --demo"),
+    ("--demo", "serve --demo"),
     ("run --demo", "serve --demo"),
+    ("run", "exec"),
     ("paper", "serve --demo --mirror binance:BTCUSDT"),
     ("status", "top"),
     ("log", "requests"),
     ("logs", "requests"),
     ("balance", "state --account demo-a"),
     ("orders", "state --account demo-a"),
+    ("test", "certify --isolate"),
     ("test", "certify"),
     ("version", "--version"),
     ("cluster start", "cluster --demo"),
@@ -119,7 +123,7 @@ fn other_commands(command: &clap::Command, words: &[String], depth: usize) -> Ve
     let mut lines = Vec::new();
     for (wrong, right) in SYNONYMS {
         let wrong = Vec::from_iter(wrong.split(' '));
-        if words.get(..wrong.len()).is_some_and(|start| start == wrong) {
+        if depth <= wrong.len() && words.get(..wrong.len()).is_some_and(|start| start == wrong) {
             lines.push(replaced(words, 0, wrong.len(), &Vec::from_iter(right.split(' '))));
         }
     }
@@ -167,6 +171,9 @@ fn corrected_arguments(error: &clap::Error, command: &str, words: &[String]) -> 
     if NEEDLESS_FLAGS.contains(&(command, &wrong)) {
         lines.push(replaced(words, at, 1, &[]));
     }
+    if wrong == "-p" {
+        lines.push(replaced(words, at, 1, &["--listen"]));
+    }
     if let Some(similar) = error.get(ContextKind::SuggestedArg) {
         lines.push(replaced(words, at, 1, &[&similar.to_string()]));
     }
@@ -186,10 +193,18 @@ fn with_separator(words: &[String], depth: usize) -> Vec<Line> {
     if words.iter().any(|word| word == "--") {
         return Vec::new();
     }
-    let mut starts = Vec::from_iter((depth..words.len()).filter(|at| !words[*at].starts_with('-')));
-    // An existing file is more likely a recording.
-    starts.sort_by_key(|at| Path::new(&words[*at]).exists());
-    starts.into_iter().map(|at| replaced(words, at, 0, &["--"])).collect()
+    let before = |at: usize| {
+        let path = Path::new(&words[at]);
+        let mut added = vec!["--"];
+        match start_advice::interpreter_of(path) {
+            Some(interpreter) => added.extend(interpreter.split(' ')),
+            // It is a recording.
+            None if path.exists() && !start_advice::is_program(path) => return None,
+            None => {}
+        }
+        Some(replaced(words, at, 0, &added))
+    };
+    (depth..words.len()).filter(|at| !words[*at].starts_with('-')).filter_map(before).collect()
 }
 
 /// The line for a shell. Its secrets are left out, because the error may go to a log.

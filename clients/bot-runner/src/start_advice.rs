@@ -19,7 +19,7 @@ pub fn of(words: &[OsString]) -> String {
     let program = words.first().map(|word| word.to_string_lossy()).unwrap_or_default();
     let path = Path::new(&*program);
     let quoted = shell_word(&program);
-    let Some(file) = path.metadata().ok().filter(|facts| facts.is_file()) else {
+    if !path.is_file() {
         return if words.len() == 1 && program.contains(' ') {
             format!("a command in quotes needs a shell: write `-- sh -c {quoted}`")
         } else if program.contains('=') {
@@ -30,15 +30,23 @@ pub fn of(words: &[OsString]) -> String {
             "check the command after `--`: it must be on the PATH, or begin with its folder"
                 .to_owned()
         };
-    };
-    let extension = path.extension().unwrap_or_default();
-    if let Some((_, interpreter)) = INTERPRETERS.iter().find(|(known, _)| extension == *known) {
+    }
+    if let Some(interpreter) = interpreter_of(path) {
         format!("a script needs its interpreter: write `-- {interpreter} {}`", command_line(words))
-    } else if file.permissions().mode() & 0o111 == 0 {
+    } else if !is_program(path) {
         format!("the file is not executable: run `chmod +x {quoted}`")
     } else if !program.contains('/') {
         format!("the current folder is not on the PATH: write `-- ./{}`", command_line(words))
     } else {
         "the file exists: check the interpreter in its first line, or the system for which it was built".to_owned()
     }
+}
+
+pub fn interpreter_of(script: &Path) -> Option<&'static str> {
+    let extension = script.extension()?;
+    INTERPRETERS.iter().find(|(known, _)| extension == *known).map(|(_, interpreter)| *interpreter)
+}
+
+pub fn is_program(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }

@@ -1,7 +1,8 @@
 """The table of mistakes, for the command line, HTTP and WebSocket. user.py explains the steps.
 
-A row has the mistake, a pattern for its advice, and the steps that follow the advice. In those, `\\1` is the text that the
-pattern has found, and AGAIN is the first step. A row with only a mistake runs the command that the message proposes.
+A row has the mistake, a pattern for its advice, and the steps that follow the advice. In those, `\\1` is the text that
+the pattern has found, and AGAIN is the first step.
+A row with only a mistake runs the command that the message proposes.
 """
 
 from typing import NamedTuple
@@ -52,6 +53,8 @@ MISTAKES = [
         "outcry demo",
         "outcry start",
         "outcry start --demo --listen 9000",
+        "outcry --demo",
+        "outcry serve --demo -p 9000",
         "outcry sevre --demo",
         "outcry serve demo",
         "outcry serve --dmeo",
@@ -60,7 +63,7 @@ MISTAKES = [
         "outcry frobnicate",
         "outcry docs ccxt",
         "outcry completions",
-        "outcry failover --runs 1",
+        "outcry failover --runs 1 --nodes 1",
         "outcry drill failover --runs 1 --nodes 1 --load 1k",
         f"{DEMO} --symbols ARBUSDT OPUSDT",
         ("outcry cluster start", COMMAND, r"\1", "STOP"),
@@ -86,6 +89,7 @@ MISTAKES = [
     ),
     *after([DEMO, "STOP"],
         ("outcry requests --once", COMMAND, r"\1", "AGAIN"),
+        ("outcry report day", COMMAND, r"\1", "AGAIN"),
     ),
     *after([DEMO, "STOP", f"{DEMO} --data feed-data"],
         ("outcry deposit USDT=1 --data outcry-data", r"use (--data \S+)", r"outcry deposit USDT=1 \1"),
@@ -94,6 +98,8 @@ MISTAKES = [
     # Bots and recordings
     *after([],
         "outcry exec python3 bot.py",
+        "outcry exec bot.py",
+        "outcry run -- python3 bot.py",
         "outcry exec --isolate -- python3 bot.py",
         "outcry test --list",
         "outcry market inspect BTCUSDT_1h.csv",
@@ -134,10 +140,11 @@ MISTAKES = [
         ("outcry move SOLUSTD -5%", CHOICE, r"outcry move \1 -5%"),
         ("outcry move arb/usdt -5%", r"with (--symbols \S+)", r"RESTART \1", "AGAIN"),
         ("outcry move SOLUSDT -5", r"change such as (\S+)", r"outcry move SOLUSDT \1"),
-        ("outcry move LTCUSDT 101", r"add (--[\w-]+)", r"AGAIN \1"),
+        ("outcry move LTCUSDT +1%", r"add (--[\w-]+)", r"AGAIN \1"),
         ("outcry deposit LDBNB=5", r"(--new-asset)", r"AGAIN \1"),
         ("outcry deposit USDT=5 --account demo_b", CHOICE, r"outcry deposit USDT=5 --account \1"),
-        ("outcry fault add slow on=order do=delay before=5ms", EXAMPLE, r"outcry fault add slow on=\1 do=delay before=5ms"),
+        ("outcry fault add slow on=order do=delay before=5ms", EXAMPLE,
+            r"outcry fault add slow on=\1 do=delay before=5ms"),
         ("outcry fault add slow on=trade do=delay", r"needs `(\w+)`.* such as (\S+)", r"AGAIN \1=\2"),
         ("outcry requests --once --data missing", r"use (--data \S+)\.", r"outcry requests --once \1"),
         ("outcry top --url 127.0.0.1:8080", r"write (.*)", r"outcry top \1"),
@@ -172,10 +179,12 @@ MISTAKES = [
         (f"{ORDER}&symbol=BTCUSDT", r"near that of (GET \S+)", r"\1?symbol=BTCUSDT", "AGAIN&price=59000"),
         (f"{ORDER}&timestamp=1700000000", r"time of (GET \S+) in milliseconds", r"\1", ORDER),
         (f"{FUTURES_ORDER}&positionSide=LONG", r"(POST /\S+)", r"SIGNED \1?dualSidePosition=true", "AGAIN"),
-        (NOW + signed_by_hand(QUERY, "recvWindow=60000&timestamp=$t"), r"this text: (\S+)", signed_by_hand(r"\1", r"\1")),
+        (NOW + signed_by_hand(QUERY, "recvWindow=60000&timestamp=$t"), r"this text: (\S+)",
+            signed_by_hand(r"\1", r"\1")),
         (NOW + signed_by_hand(QUERY, QUERY, secret="$SECRET_B"), r"(\$SECRET_\w) for \$KEY_A",
             NOW + signed_by_hand(QUERY, QUERY, secret=r"\1")),
-        (NOW + signed_by_hand(QUERY, QUERY, key="mine"), r"give it (\S+)", NOW + signed_by_hand(QUERY, QUERY, key=r"\1")),
+        (NOW + signed_by_hand(QUERY, QUERY, key="mine"), r"give it (\S+)",
+            NOW + signed_by_hand(QUERY, QUERY, key=r"\1")),
     ),
     *after([f"{DEMO} --funds USDT=1,USDT.F=1"],
         (ORDER, COMMAND, r"\1", "AGAIN"),
@@ -183,7 +192,7 @@ MISTAKES = [
     ),
     *after([f"{DEMO} --feed generated"],
         ("GET /feed/v1/history?symbol=ETHUSDT", r"with (--feed \S+)", r"RESTART \1", "AGAIN"),
-        ("GET /feed/v1/mirror?symbol=SOLUSDT", r"with (--mirror \S+)", r"RESTART \1", "AGAIN"),
+        ("GET /feed/v1/mirror?symbol=SOLUSDT", r"start with (--mirror \S+)", r"RESTART \1", "AGAIN"),
     ),
     # WebSocket
     *after([DEMO],

@@ -133,10 +133,12 @@ fn names<'a>(
 /// `mirror`: one object for each mirror.
 fn mirror(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     if views.host.mirrors.is_none() && !views.controls.mirrors.is_empty() {
-        return Err(ApiError::new(
-            -1020,
-            "Only the process that runs with --mirror or --market has the state of its mirrors.",
-        ));
+        let text =
+            "Only the process that runs with --mirror or --market has the state of its mirrors.";
+        let advice =
+            flags::missing_mirror(call.params.get("symbol").unwrap_or("BTCUSDT"), &views.venues);
+        return Err(ApiError::new(-1020, text)
+            .with_advice(&format!("if no process has a mirror, {advice}")));
     }
     let mut mirrors = views.host.fidelity();
     if let Some(symbol) = call.params.get("symbol") {
