@@ -1,5 +1,6 @@
 //! The feed that runs inside `serve`, on its own thread.
 
+use std::fs;
 use std::path::Path;
 use std::thread::JoinHandle;
 
@@ -18,6 +19,8 @@ use tracing::{error, warn};
 use super::mirroring::MirrorFeed;
 use super::venues::{Venues, run};
 
+/// An empty file in the feed's folder: `serve` has written the log, and not a separate process that may return.
+const OWN_FEED_MARKER: &str = "own";
 /// At most `NOTES_MAX` notes are printed per `NOTES_IN_NS`. Further ones are only counted.
 const NOTES_MAX: u32 = 20;
 const NOTES_IN_NS: u64 = 60 * SECOND_NS;
@@ -33,7 +36,13 @@ impl PreparedFeed {
     ///
     /// Errors: settings that do not fit together; another process writes the log.
     pub(crate) fn open(data: &Path, settings: &FeedSettings) -> Result<Option<PreparedFeed>> {
+        let marker = data.join(bus::FEED_FOLDER).join(OWN_FEED_MARKER);
         if settings.sources.is_empty() {
+            // The sources of an earlier start would stay down forever. Readers drop them when a new writer opens the
+            // log. If that fails because another process writes it, they are gone already.
+            if fs::remove_file(&marker).is_ok() {
+                let _ = open_log(data, settings);
+            }
             return Ok(None);
         }
         let venues = Venues::configured(settings);
@@ -41,6 +50,7 @@ impl PreparedFeed {
         let options = venues.options().context("[feed]")?;
         let mut log = open_log(data, settings)?;
         define_sources(&options, &mut log)?;
+        fs::write(&marker, "").with_context(|| format!("cannot write {}", marker.display()))?;
         Ok(Some(PreparedFeed { venues, log }))
     }
 
