@@ -159,7 +159,7 @@ pub(crate) fn demo_at(base: &str) -> PathBuf {
     running_at(base).map_or_else(default_demo, |demo| demo.demo_env())
 }
 
-fn running_at(base: &str) -> Option<RunningExchange> {
+pub(crate) fn running_at(base: &str) -> Option<RunningExchange> {
     let base = base.trim_end_matches('/').replacen("https:", "http:", 1);
     let exchanges = running::exchanges(Kind::SingleNode);
     exchanges.into_iter().find(|exchange| bases_in(&exchange.demo_env()).contains(&base))

@@ -12,7 +12,7 @@ use tracing::{info, warn};
 
 use super::args::Listen;
 use super::{addresses, print};
-use crate::contact::{find_demo, named_demo};
+use crate::contact::{find_demo, named_demo, running_at};
 use crate::running::Kind;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -79,6 +79,12 @@ fn find_addresses(args: &Listen) -> Result<Addresses> {
     }
     let file = match &args.data {
         Some(data) => named_demo(data)?,
+        // The shell may still have the variables of an earlier demo on the same port, whose feed had other ports.
+        None if let Some(demo) =
+            std::env::var("BASE_HTTP").ok().and_then(|base| running_at(&base)) =>
+        {
+            demo.demo_env()
+        }
         None => match addresses::read(|name| std::env::var(name).ok())? {
             Some(addresses) => return Ok(addresses),
             None => find_demo(Kind::SingleNode),
