@@ -51,6 +51,9 @@ impl AdminClient {
             named_demo(&local.data_directory)?
         } else if is_named {
             demo_at(&base)
+        } else if settings.config.is_some() {
+            // The file names one exchange, so the command must not reach another that happens to run.
+            default_demo()
         } else {
             find_demo(Kind::DemoCluster)
         };
@@ -102,7 +105,7 @@ impl AdminClient {
         let body = response.json().context("the response is not JSON")?;
         ensure!(
             response.status != 401,
-            "the exchange on {base} has another admin token: name its folder with --data, or its configuration with --config"
+            "the exchange on {base} has another admin token: name its folder with --data, or its configuration with --config, or correct admin.token"
         );
         if response.status != 200 {
             let message = body["msg"].as_str().unwrap_or(&response.text()).to_owned();
