@@ -23,6 +23,8 @@ LIMIT = "symbol=LTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=90"
 # A later parameter replaces an earlier one.
 ORDER = f"SIGNED POST /api/v3/order?{LIMIT}"
 FUTURES_ORDER = f"SIGNED POST /fapi/v1/order?{LIMIT}"
+ADMIN = 'curl -sf -H "Authorization: Bearer $ADMIN_TOKEN" $BASE_HTTP/admin/v1'
+HALT = '{"status":"HALT"}'
 NOW = "t=$(date +%s)000; "
 
 
@@ -161,6 +163,7 @@ MISTAKES = [
         ("GET /api/v3/depth", r"send the parameter (\w+)", r"AGAIN?\1=BTCUSDT"),
         ("GET /api/v3/depth?symbol=BTC", SYMBOL, r"GET /api/v3/depth?symbol=\1"),
         ("GET /api/v3/depth?symbol=btc/usdt", SYMBOL, r"GET /api/v3/depth?symbol=\1"),
+        ("GET /fapi/v1/depth?symbol=BTC-PERP", EXAMPLE, r"GET /fapi/v1/depth?symbol=\1"),
         ("GET /fapi/v1/depth?symbol=BTCUSDT.P", SYMBOL, r"GET /fapi/v1/depth?symbol=\1"),
         ("GET /fapi/v1/depth?symbol=ARBUSDT", r"add (--symbols \S+)", r"RESTART \1", "AGAIN"),
         ("GET /api/v3/depth?symbol=BTCUSDT&size=5", r"takes symbol, (\w+)", r"GET /api/v3/depth?symbol=BTCUSDT&\1=5"),
@@ -193,6 +196,12 @@ MISTAKES = [
     *after([f"{DEMO} --feed generated"],
         ("GET /feed/v1/history?symbol=ETHUSDT", r"with (--feed \S+)", r"RESTART \1", "AGAIN"),
         ("GET /feed/v1/mirror?symbol=SOLUSDT", r"start with (--mirror \S+)", r"RESTART \1", "AGAIN"),
+    ),
+    *after([f"{DEMO} --mirror generated-a:BTCUSDT", ORDER],
+        ("! outcry requests --once", r"add (--mirror \S+)", r"RESTART \1", "GET /feed/v1/mirror?symbol=LTCUSDT"),
+    ),
+    *after([DEMO, f"{ADMIN}/instruments/LTCUSDT/status -X PUT -d '{HALT}'"],
+        (ORDER, r"its status in (\w+)", r"curl -s $BASE_HTTP/api/v3/\1?symbol=LTCUSDT | grep HALT"),
     ),
     # WebSocket
     *after([DEMO],

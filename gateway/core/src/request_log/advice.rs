@@ -1,9 +1,8 @@
 //! The cause of a rejection or of a silent stream, and the owner's next step.
 
-use marketdata::names::Pair;
 use methods::Method;
 
-use super::flags::{StartFlags, written_correctly};
+use super::flags::{StartFlags, corrected_name, written_correctly};
 use super::problems::Problem;
 use crate::error::ApiError;
 use crate::secret_filter::HIDDEN;
@@ -99,10 +98,10 @@ pub(super) fn of_stream(
         Silence::OtherPath(path) => {
             format!("since 2026-04-23 Binance sends it only below {path}: connect to {path}/ws, or update the client library")
         }
-        _ if let Some(pair) = Pair::meant_by(symbol).filter(|pair| !pair.name().eq_ignore_ascii_case(symbol))
+        _ if let Some(name) = corrected_name(symbol).filter(|name| !name.eq_ignore_ascii_case(symbol))
             && !matches!(silence, Silence::NoSuchStream(_)) =>
         {
-            format!("write the symbol as {}", pair.name().to_lowercase())
+            format!("write the symbol as {}", name.to_lowercase())
         }
         Silence::NoSuchSymbol(symbol) => flags.missing_symbol(&symbol.to_uppercase(), is_futures),
         Silence::NoSuchBook { symbol, feed_advice } => {

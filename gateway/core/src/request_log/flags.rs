@@ -53,9 +53,18 @@ impl StartFlags {
 pub(super) fn written_correctly(symbol: &str) -> Result<Pair, String> {
     match Pair::meant_by(symbol) {
         Some(pair) if pair.name() == symbol => Ok(pair),
-        Some(pair) => Err(format!("write the symbol as {}", pair.name())),
-        None => Err(SYMBOL_FORM.to_owned()),
+        _ if let Some(Ok(pair)) = symbol.strip_suffix("_BITGET").map(Pair::parse) => {
+            Err(format!("it is the name of a mirror: start with --mirror bitget:{}", pair.name()))
+        }
+        _ if let Some(name) = corrected_name(symbol) => Err(format!("write the symbol as {name}")),
+        _ => Err(SYMBOL_FORM.to_owned()),
     }
+}
+
+/// The name that the symbol may mean. Its quote asset is a known one, so `BTC-PERP` has none.
+pub(super) fn corrected_name(symbol: &str) -> Option<String> {
+    let name = Pair::meant_by(symbol)?.name();
+    Pair::parse(&name).is_ok().then_some(name)
 }
 
 /// The advice for a book that no feed has. Without a venue, any will do.
