@@ -20,30 +20,34 @@ pub struct DisconnectProtection {
     /// connection.
     covers_all: bool,
     accounts: BTreeSet<AccountId>,
+    /// A logon has turned it off for these, which overrides the URL.
+    exempt: BTreeSet<AccountId>,
 }
 
 impl DisconnectProtection {
     pub fn new(covers_all: bool) -> DisconnectProtection {
-        DisconnectProtection { covers_all, accounts: BTreeSet::new() }
+        DisconnectProtection { covers_all, ..DisconnectProtection::default() }
     }
 
     /// Records a logon. `requested` turns it on or off for the account; `None` keeps the current setting.
     pub fn logged_on(&mut self, account: AccountId, requested: Option<bool>) {
-        match requested.or(self.covers_all.then_some(true)) {
+        match requested {
             Some(true) => {
+                self.exempt.remove(&account);
                 self.accounts.insert(account);
             }
             Some(false) => {
+                self.exempt.insert(account);
                 self.accounts.remove(&account);
             }
-            None => {}
+            None => self.sent(account),
         }
     }
 
     /// Records that a command of the account was sent.
     #[inline]
     pub fn sent(&mut self, account: AccountId) {
-        if self.covers_all {
+        if self.covers_all && !self.exempt.contains(&account) {
             self.accounts.insert(account);
         }
     }
