@@ -153,7 +153,8 @@ fn of_demo(data: &Path) -> Result<Variables> {
 
 fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     let settings = &options.settings;
-    let (data, memory) = (folder.join("data"), platform::memory_folder(EXEC_MEMORY_PREFIX)?);
+    let data = folder.join("data");
+    let memory = platform::memory_folder(EXEC_MEMORY_PREFIX)?;
     let mut command = Command::new(this_program());
     command.args(["serve", "--demo", "--listen", "127.0.0.1:0", "--data"]).arg(&data);
     let own = [
