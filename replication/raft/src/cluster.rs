@@ -44,7 +44,7 @@ use store::{ClusterFacts, Error, HardStateFacts, HardStateFile, Tail};
 use crate::batching::BatchDelay;
 use crate::clock::ClockReading;
 use crate::codec::{self, PeerMessage};
-use crate::command_log::{CommandLogOptions, CommandLogSyncer};
+use crate::command_log::{CommandLogOptions, CommandLogSyncer, begins_second};
 use crate::election::{self, Election};
 use crate::entries::{Entries, RaftStorage, context};
 use crate::fault_injection::{Fault, FaultInjector};
@@ -329,10 +329,21 @@ impl Cluster {
             if count == 0 {
                 break;
             }
-            let stamp = self.entries_mut()?.log.stamp_batch();
-            self.propose_batch(batch, count, stamp)?;
+            self.propose_commands(batch, count)?;
         }
         Ok(())
+    }
+
+    /// Stamps the producers' commands, and proposes them.
+    fn propose_commands(&mut self, records: Vec<u8>, count: u32) -> Result<(), Error> {
+        let last = self.proposal_base()?.stamp;
+        let log = &mut self.entries_mut()?.log;
+        let stamp = log.stamp_batch();
+        if begins_second(last, stamp) {
+            let tick = log.tick_record().to_vec();
+            self.propose_batch(tick, 1, stamp)?;
+        }
+        self.propose_batch(records, count, stamp)
     }
 
     fn log_tick(&mut self) -> Result<(), Error> {
@@ -485,9 +496,7 @@ impl Replication for Cluster {
             self.proposal_queues.offer(self.node, records);
             return Ok(());
         }
-        let entries = self.entries_mut().map_err(ProposeError::Failed)?;
-        let stamp = entries.log.stamp_batch();
-        self.propose_batch(records.to_vec(), count, stamp).map_err(ProposeError::Failed)
+        self.propose_commands(records.to_vec(), count).map_err(ProposeError::Failed)
     }
 
     fn step(&mut self, from: NodeId, message: &[u8]) -> Result<(), Error> {

@@ -319,6 +319,12 @@ impl CommandLog {
     }
 }
 
+/// Whether a batch needs a tick before it, because it is the first frame of a second. A busy log may have no other
+/// ticks, and a calendar must change the status before any order of that second is executed.
+pub(crate) fn begins_second(last_stamp: u64, stamp: u64) -> bool {
+    last_stamp > 0 && stamp / SECOND_NS > last_stamp / SECOND_NS
+}
+
 /// The metadata of a frame with the next `count` commands.
 fn commands_after(sequence: u64, count: u32, term: u64, stamp: u64) -> FrameMeta {
     FrameMeta {

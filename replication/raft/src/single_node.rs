@@ -9,7 +9,7 @@ use store::recovery::Recovery;
 use store::{Error, Storage};
 
 use crate::clock::ClockReading;
-use crate::command_log::{CommandLog, CommandLogOptions, CommandLogSyncer};
+use crate::command_log::{CommandLog, CommandLogOptions, CommandLogSyncer, begins_second};
 use crate::flush::FrameEnd;
 use crate::{
     LeadError, Leadership, MemberStatus, NodeId, ProposeError, ReadIndex, Replication, Status,
@@ -123,6 +123,9 @@ impl Replication for SingleNode {
             return Ok(());
         }
         let stamp = self.log.stamp_batch();
+        if begins_second(self.log.tail().stamp, stamp) {
+            self.log.append_tick(TERM, stamp);
+        }
         self.log.append_commands(records, count, TERM, stamp);
         Ok(())
     }
