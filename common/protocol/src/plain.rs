@@ -2,7 +2,8 @@
 //!
 //! An archive stores its fields in order, little endian, unaligned and without gaps. Written out field by
 //! field, this compiles to plain loads and stores, whereas rkyv's own reader and serializer need stack copies
-//! and several calls per record. rkyv defines the layout, and tests compare this module with it.
+//! and several calls per record. rkyv defines the layout, and tests and `outcry verify` compare
+//! this module with it.
 
 /// A value that writes and reads its own archive.
 pub trait Plain: Sized {
@@ -26,7 +27,7 @@ macro_rules! plain_numbers {
         }
     })* };
 }
-plain_numbers!(u8 u16 u32 u64 u128 i64 i128);
+plain_numbers!(u8 u16 u32 u64 u128 i16 i64 i128);
 
 /// Implements [`Plain`] for enums as one byte: the variant's index in its declaration and in `ALL`.
 #[macro_export]

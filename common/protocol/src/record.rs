@@ -12,6 +12,10 @@ use crate::layout::Layout;
 use crate::plain::Plain;
 use alloc::vec::Vec;
 use core::fmt;
+use rkyv::api::low::{self, LowDeserializer, LowValidator};
+use rkyv::bytecheck::CheckBytes;
+use rkyv::rancor::Failure;
+use rkyv::{Archive, Deserialize};
 
 /// Bytes before the archive.
 pub const RECORD_HEADER_LENGTH: usize = 8;
@@ -82,7 +86,7 @@ macro_rules! primitive_schema {
         })*
     };
 }
-primitive_schema!(bool u8 u16 u32 u64 u128 i64 i128);
+primitive_schema!(bool u8 u16 u32 u64 u128 i16 i64 i128);
 
 impl<T: Schema, const N: usize> Schema for [T; N] {
     const SCHEMA: u64 = mix(mix(name_hash("array"), N as u64), T::SCHEMA);
@@ -165,6 +169,17 @@ pub trait Record: Schema + Plain {
     const VERSION: u16;
     /// Bytes of the archive.
     const LENGTH: usize;
+}
+
+/// The archive of the record `R`, which rkyv can check and read.
+pub trait ArchiveOf<R>:
+    for<'a> CheckBytes<LowValidator<'a, Failure>> + Deserialize<R, LowDeserializer<Failure>>
+{
+}
+
+impl<R, A> ArchiveOf<R> for A where
+    A: for<'a> CheckBytes<LowValidator<'a, Failure>> + Deserialize<R, LowDeserializer<Failure>>
+{
 }
 
 /// The description of one record kind.
@@ -296,6 +311,37 @@ impl<'a> RecordView<'a> {
         R::get(self.archive).ok_or(invalid)
     }
 
+    /// The record's archive in place, checked by rkyv.
+    pub fn archive<R>(&self) -> Result<&'a R::Archived, RecordError>
+    where
+        R: Record + Archive<Archived: ArchiveOf<R>>,
+    {
+        self.read_by_rkyv::<R>().map(|(archive, _)| archive)
+    }
+
+    /// Returns the archive and its values. It shares no code with [`RecordView::decode`], so each checks the other.
+    pub(crate) fn read_by_rkyv<R>(&self) -> Result<(&'a R::Archived, R), RecordError>
+    where
+        R: Record + Archive<Archived: ArchiveOf<R>>,
+    {
+        if !self.is::<R>() {
+            return Err(self.unknown());
+        }
+        let invalid = RecordError::Invalid { offset: self.offset, kind: self.kind };
+        if self.archive.len() != R::LENGTH {
+            return Err(invalid);
+        }
+        let archive = low::access::<R::Archived, Failure>(self.archive).map_err(|_| invalid)?;
+        // Inline text is checked in this step, because adding it to the validator would need `unsafe`.
+        let record = low::deserialize::<R, Failure>(archive).map_err(|_| invalid)?;
+        Ok((archive, record))
+    }
+
+    /// The bytes of the archive, unchecked.
+    pub fn archive_bytes(&self) -> &'a [u8] {
+        self.archive
+    }
+
     /// Like `decode`, but returns a variant of the enum `S`. One function for all kinds would build the value
     /// on its stack and then copy it with loads that stall on those stores.
     #[inline(never)]
@@ -392,14 +438,13 @@ macro_rules! record_sum {
                 }
             }
 
-            /// The same as [`Self::decode`], read by rkyv.
-            #[cfg(test)]
-            pub(crate) fn decode_by_rkyv(view: &crate::record::RecordView<'_>) -> Option<$sum> {
+            /// The same as [`Self::decode`], checked and read by rkyv.
+            pub fn decode_by_rkyv(view: &crate::record::RecordView<'_>) -> Result<$sum, crate::record::RecordError> {
                 match view.kind {
                     $(<$name as crate::record::Record>::KIND => {
-                        crate::record::tests::read_by_rkyv::<$name>(view).map(Into::into)
+                        view.read_by_rkyv::<$name>().map(|(_, record)| record.into())
                     })*
-                    _ => None,
+                    _ => Err(view.unknown()),
                 }
             }
 
@@ -456,7 +501,7 @@ macro_rules! record_sum {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
     use crate::command::*;
     use crate::event::{Event, Trade};
@@ -465,8 +510,6 @@ pub(crate) mod tests {
     use crate::number::{Amount, Price, Quantity};
     use crate::text::Text;
     use crate::words::*;
-    use rkyv::api::low::{LowDeserializer, LowValidator};
-    use rkyv::rancor::Failure;
 
     fn order() -> NewOrder {
         NewOrder {
@@ -508,6 +551,10 @@ pub(crate) mod tests {
         let view = RecordView::read(&bytes, 0).unwrap();
         assert_eq!(view.decode::<NewOrder>(), Ok(order()));
         assert_eq!(Command::decode(&view), Ok(Command::NewOrder(order())));
+        let archive = view.archive::<NewOrder>().unwrap();
+        assert_eq!(archive.request.price.0.to_native(), 10);
+        assert_eq!(archive.request.client_order_id.as_str(), "x-TKT5PX2F");
+        assert_eq!(core::ptr::from_ref(archive).cast(), bytes[RECORD_HEADER_LENGTH..].as_ptr());
     }
 
     /// Released bytes never change: this is the picture of docs/internals/format.md, byte by byte.
@@ -538,20 +585,6 @@ pub(crate) mod tests {
         assert_eq!(bytes, expected);
     }
 
-    /// Decodes a record with rkyv's validating reader.
-    pub(crate) fn read_by_rkyv<R>(view: &RecordView<'_>) -> Option<R>
-    where
-        R: Record + rkyv::Archive,
-        R::Archived: for<'a> rkyv::bytecheck::CheckBytes<LowValidator<'a, Failure>>
-            + rkyv::Deserialize<R, LowDeserializer<Failure>>,
-    {
-        if !view.is::<R>() || view.archive.len() != R::LENGTH {
-            return None;
-        }
-        let archived = rkyv::api::low::access::<R::Archived, Failure>(view.archive).ok()?;
-        rkyv::api::low::deserialize::<R, Failure>(archived).ok()
-    }
-
     /// Decodes a record with both readers. Returns whether they and `check` agree, and the record encoded
     /// again.
     type Readings = fn(&RecordView<'_>) -> (bool, Option<Vec<u8>>);
@@ -559,7 +592,7 @@ pub(crate) mod tests {
     macro_rules! readings {
         ($sum:ident) => {
             |view| {
-                let (ours, theirs) = ($sum::decode(view).ok(), $sum::decode_by_rkyv(view));
+                let (ours, theirs) = ($sum::decode(view).ok(), $sum::decode_by_rkyv(view).ok());
                 let written = ours.as_ref().map(|record| {
                     let mut bytes = Vec::new();
                     record.encode(&mut bytes);

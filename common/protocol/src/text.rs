@@ -278,15 +278,27 @@ fn is_padded<const N: usize, const FORBIDDEN: u8>(bytes: &[u8; N], length: usize
     bytes.iter().zip(mask).fold(0, |all, (byte, mask)| all | byte & mask) == 0
 }
 
+/// The content, if only zeros follow it. It repeats [`is_canonical`], so that rkyv's check is independent.
+fn archived_content(bytes: &[u8], length: usize) -> Option<&[u8]> {
+    let (content, padding) = bytes.split_at_checked(length)?;
+    padding.iter().all(|byte| *byte == 0).then_some(content)
+}
+
+impl<const N: usize> ArchivedText<N> {
+    pub fn as_str(&self) -> &str {
+        let content = self.bytes.get(..usize::from(self.length)).unwrap_or_default();
+        core::str::from_utf8(content).unwrap_or_default()
+    }
+}
+
 impl<D, const N: usize> Deserialize<Text<N>, D> for ArchivedText<N>
 where
     D: Fallible + ?Sized,
     D::Error: Source,
 {
     fn deserialize(&self, _: &mut D) -> Result<Text<N>, D::Error> {
-        let length = usize::from(self.length);
-        let text = self.bytes.get(..length).unwrap_or(&[]);
-        if !is_canonical(&self.bytes, length) || core::str::from_utf8(text).is_err() {
+        let text = archived_content(&self.bytes, usize::from(self.length));
+        if text.is_none_or(|text| core::str::from_utf8(text).is_err()) {
             fail!(NotCanonical);
         }
         Ok(Text { bytes: self.bytes, length: self.length })
@@ -300,7 +312,7 @@ where
 {
     fn deserialize(&self, _: &mut D) -> Result<Bytes<N>, D::Error> {
         let length = self.length.to_native();
-        if !is_canonical(&self.bytes, usize::from(length)) {
+        if archived_content(&self.bytes, usize::from(length)).is_none() {
             fail!(NotCanonical);
         }
         Ok(Bytes { bytes: self.bytes, length })

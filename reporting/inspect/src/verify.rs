@@ -6,13 +6,16 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use bus::SavedViews;
 use node::{Fingerprint, commands_in, runtime_folder};
-use protocol::{COMMAND_SCHEMA, Command, EVENT_SCHEMA, FeedEvent, Records, RollingHash};
+use protocol::{
+    COMMAND_SCHEMA, Command, EVENT_SCHEMA, Event, FeedEvent, RecordError, RecordView, Records,
+    RollingHash,
+};
 use store::reader::ReadFrom;
 use store::segment::{LogKind, SegmentHeader};
 use store::snapshot::Payload;
 use store::{CursorKind, CursorsReader, Lock, ReaderSlots, SnapshotFacts, Snapshots};
 
-use crate::replay::{check_records, replay};
+use crate::replay::replay;
 use node::offline::{Folder, load};
 
 /// Checks every frame, record, checksum and snapshot, and prints a line per check. Returns true if all is
@@ -109,10 +112,18 @@ fn verify_records(folder: &Folder, kind: LogKind, end: u64) -> Result<()> {
     while let Some(frame) = reader.next(end)? {
         let at = || format!("frame at position {}", frame.position);
         let count = match kind {
-            LogKind::Events => check_records(frame.payload, &mut hash).with_context(at)?,
-            LogKind::Commands => check_commands(commands_in(&frame)).with_context(at)?,
-            LogKind::Feed => check_feed(frame.payload).with_context(at)?,
+            LogKind::Events => {
+                hash.add(frame.payload);
+                check_records(frame.payload, Event::decode_by_rkyv, Event::decode)
+            }
+            LogKind::Commands => {
+                check_records(commands_in(&frame), Command::decode_by_rkyv, Command::decode)
+            }
+            LogKind::Feed => {
+                check_records(frame.payload, FeedEvent::decode_by_rkyv, FeedEvent::decode)
+            }
         };
+        let count = count.with_context(at)?;
         anyhow::ensure!(
             count == frame.header.count && hash.0 == frame.header.hash,
             "{}: its count or hash is not that of its records",
@@ -122,19 +133,24 @@ fn verify_records(folder: &Folder, kind: LogKind, end: u64) -> Result<()> {
     Ok(())
 }
 
-fn check_commands(payload: &[u8]) -> Result<u32> {
-    let mut count = 0;
-    for view in Records::new(payload) {
-        Command::decode(&view?)?;
-        count += 1;
-    }
-    Ok(count)
-}
+type Decoder<R> = fn(&RecordView<'_>) -> Result<R, RecordError>;
 
-fn check_feed(payload: &[u8]) -> Result<u32> {
+/// Validates each record with rkyv, and checks that the exchange's own decoder reads the same values. Returns their
+/// number.
+fn check_records<R: PartialEq>(
+    payload: &[u8],
+    by_rkyv: Decoder<R>,
+    own: Decoder<R>,
+) -> Result<u32> {
     let mut count = 0;
     for view in Records::new(payload) {
-        FeedEvent::decode(&view?)?;
+        let view = view?;
+        let validated = by_rkyv(&view)?;
+        ensure!(
+            own(&view).is_ok_and(|decoded| decoded == validated),
+            "rkyv and the exchange read the record at byte {} differently: this is a bug, please report it",
+            view.offset
+        );
         count += 1;
     }
     Ok(count)
@@ -294,4 +310,22 @@ fn inspect_cursors(data: &Path, folder: &Folder, out: &mut dyn Write) -> Result<
         )?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::Sequence;
+    use protocol::event::CommandAnswered;
+
+    use super::*;
+
+    #[test]
+    fn a_decoder_that_differs_from_rkyv_fails_the_check() {
+        let mut payload = Vec::new();
+        Event::CommandAnswered(CommandAnswered { sequence: Sequence(7) }).encode(&mut payload);
+        assert_eq!(check_records(&payload, Event::decode_by_rkyv, Event::decode).unwrap(), 1);
+        let wrong: Decoder<Event> = |_| Ok(CommandAnswered { sequence: Sequence(8) }.into());
+        let error = check_records(&payload, Event::decode_by_rkyv, wrong).unwrap_err();
+        assert!(error.to_string().contains("differently"), "{error}");
+    }
 }

@@ -13,7 +13,7 @@ use std::thread;
 use anyhow::Result;
 use engine::lookahead::{Lookahead, prefetch_item};
 use engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
-use protocol::{Event, Records, RollingHash, Sequenced};
+use protocol::{Event, Sequenced};
 use store::segment::LogKind;
 
 use cli_support::progress::Progress;
@@ -176,15 +176,4 @@ fn replay_commands(
 /// The outcome of an engine and its events.
 pub fn outcome_of(engine: &Engine, events_hash: u64) -> Outcome {
     Outcome { sequence: engine.last_sequence().0, events_hash, state_hash: engine.state_hash() }
-}
-
-/// Decodes every record of a frame's payload and adds it to the hash. Returns the number of records.
-pub fn check_records(payload: &[u8], hash: &mut RollingHash) -> Result<u32> {
-    let mut count = 0;
-    for view in Records::new(payload) {
-        Event::decode(&view?)?;
-        count += 1;
-    }
-    hash.add(payload);
-    Ok(count)
 }
