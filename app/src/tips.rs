@@ -5,7 +5,7 @@ use std::path::Path;
 use bot_runner::start_advice;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use cli_support::escape::escaped;
-use cli_support::text::shell_word;
+use cli_support::text::command_line;
 use config::SETTINGS;
 
 use crate::help;
@@ -21,6 +21,8 @@ const SYNONYMS: &[(&str, &str)] = &[
     ("run", "exec"),
     ("paper", "serve --demo --mirror binance:BTCUSDT"),
     ("status", "top"),
+    ("follow", "replay --follow"),
+    ("tail", "replay --follow"),
     ("log", "requests"),
     ("logs", "requests"),
     ("balance", "state --account demo-a"),
@@ -34,12 +36,22 @@ const SYNONYMS: &[(&str, &str)] = &[
     ("market download", "market fetch"),
     ("market inspect", "market info"),
 ];
+const FLAG_SYNONYMS: &[(&str, &str)] = &[
+    ("-p", "--listen"),
+    ("-c", "--config"),
+    ("-f", "--follow"),
+    ("--core", "--pin"),
+    ("--cpu", "--pin"),
+    ("--cores", "--pin"),
+];
 /// Flags for what these commands always do.
 const NEEDLESS_FLAGS: &[(&str, &str)] =
     &[("exec", "--isolate"), ("exec", "--demo"), ("requests", "--follow"), ("requests", "-f")];
 const STOP_WORDS: [&str; 4] = ["stop", "down", "kill", "shutdown"];
 /// clap also suggests commands that share only a few letters, such as `restore` for `stop`.
 const TYPOS_MAX: usize = 2;
+/// Each place for a missing `--` costs a parse of the whole line.
+const SEPARATORS_TRIED_MAX: usize = 32;
 
 /// The words after the program's name.
 type Line = Vec<String>;
@@ -58,6 +70,9 @@ fn tip(error: &clap::Error, root: &clap::Command, words: &[String]) -> Option<St
     let (command, depth) = deepest_command(root, words);
     let name = words[..depth].join(" ");
     let next = words.get(depth).map_or("", String::as_str);
+    if command.has_subcommands() && next == "restart" && ["", "cluster"].contains(&&*name) {
+        return Some("stop the exchange with Ctrl-C or SIGTERM, and start it with the same command: it keeps its data".to_owned());
+    }
     if command.has_subcommands() && STOP_WORDS.contains(&next) && ["", "cluster"].contains(&&*name)
     {
         return Some(
@@ -171,8 +186,14 @@ fn corrected_arguments(error: &clap::Error, command: &str, words: &[String]) -> 
     if NEEDLESS_FLAGS.contains(&(command, &wrong)) {
         lines.push(replaced(words, at, 1, &[]));
     }
-    if wrong == "-p" {
-        lines.push(replaced(words, at, 1, &["--listen"]));
+    if let Some((_, flag)) = FLAG_SYNONYMS.iter().find(|(synonym, _)| *synonym == wrong) {
+        lines.push(replaced(words, at, 1, &[flag]));
+    }
+    if wrong.ends_with(".toml") {
+        lines.push(replaced(words, at, 0, &["--config"]));
+    }
+    if let ("--cores", Some(cores)) = (wrong.as_str(), words.get(at + 1)) {
+        lines.push(replaced(words, at, 2, &["--set", &format!("threads.cores={cores}")]));
     }
     if let Some(similar) = error.get(ContextKind::SuggestedArg) {
         lines.push(replaced(words, at, 1, &[&similar.to_string()]));
@@ -204,19 +225,19 @@ fn with_separator(words: &[String], depth: usize) -> Vec<Line> {
         }
         Some(replaced(words, at, 0, &added))
     };
-    (depth..words.len()).filter(|at| !words[*at].starts_with('-')).filter_map(before).collect()
+    let places = (depth..words.len()).filter(|at| !words[*at].starts_with('-'));
+    places.filter_map(before).take(SEPARATORS_TRIED_MAX).collect()
 }
 
 /// The line for a shell. Its secrets are left out, because the error may go to a log.
 fn shown(line: &Line) -> String {
     let words = line.iter().map(|word| {
         let (key, value) = word.trim_start_matches("--set=").split_once('=').unwrap_or_default();
-        let is_secret =
-            SETTINGS.iter().any(|setting| setting.key == key && setting.is_secret(value))
-                || ["KEY", "SECRET", "TOKEN", "PASS"].iter().any(|part| key.contains(part));
-        let has_password =
-            word.contains("://") && (word.contains('@') || word.contains("password"));
-        if is_secret || has_password { "…".to_owned() } else { shell_word(word) }
+        // A proxy's password may be in an address without a scheme.
+        let has_password = value.contains('@') && !value.contains("://");
+        let is_secret = has_password
+            && SETTINGS.iter().any(|setting| setting.key == key && setting.is_secret(value));
+        if is_secret { word.replace(value, "***") } else { word.clone() }
     });
-    format!("`outcry {}`", Vec::from_iter(words).join(" "))
+    format!("`outcry {}`", command_line(&Vec::from_iter(words)))
 }
