@@ -91,7 +91,10 @@ impl Bot {
                 advice: problem.advice,
             }));
         }
-        problems::lines(&found).iter().map(|line| format!("In vain: {line}.")).collect()
+        problems::lines(&found)
+            .iter()
+            .map(|line| format!("The bot had a problem: {line}."))
+            .collect()
     }
 
     /// Ends the bot and all its children.

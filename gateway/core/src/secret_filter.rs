@@ -45,7 +45,7 @@ impl SecretFilter {
         let mut found = self.known_in(bytes);
         found.extend(runs_longer_than(WORD_LENGTH_MAX, bytes, u8::is_ascii_alphanumeric));
         let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/%".contains(byte);
-        found.extend(runs_longer_than(BASE64_LENGTH_MAX, bytes, is_base64));
+        found.extend(runs_longer_than(BASE64_LENGTH_MAX, &without_other_escapes(bytes), is_base64));
         if found.is_empty() {
             return Cow::Borrowed(text);
         }
@@ -82,6 +82,20 @@ fn prefix_of(bytes: &[u8]) -> Option<Prefix> {
     Some(bytes.first_chunk()?.map(|byte| byte.to_ascii_lowercase()))
 }
 
+/// A copy with spaces in place of the percent-escapes that base64 does not need. Percent-encoded JSON has many.
+fn without_other_escapes(bytes: &[u8]) -> Cow<'_, [u8]> {
+    let mut copy = Cow::Borrowed(bytes);
+    for (at, escape) in bytes.windows(3).enumerate().filter(|(_, escape)| escape[0] == b'%') {
+        // A client that encodes twice writes `%252B`.
+        let is_base64 =
+            [b"2B", b"2F", b"3D", b"25"].iter().any(|code| escape[1..].eq_ignore_ascii_case(*code));
+        if !is_base64 {
+            copy.to_mut()[at..at + 3].fill(b' ');
+        }
+    }
+    copy
+}
+
 fn runs_longer_than(
     length: usize,
     bytes: &[u8],
@@ -115,6 +129,10 @@ mod tests {
                 assert_eq!(filter.hide(&text), format!("{before}{HIDDEN}{after}"));
             }
         }
+        let order = "%7B%22symbol%22%3A%22BTCUSDT%22%2C%22side%22%3A%22BUY%22%2C%22type%22%3A%22LIMIT%22%7D";
+        let batch = format!("batchOrders=%5B{order}%2C{order}%5D");
+        assert_eq!(filter.hide(&batch), batch);
+        assert_eq!(filter.hide(&format!("%22{signature}%22")), format!("%22{HIDDEN}%22"));
         let plain = format!("GET /fapi/v1/leverageBracket alice {}", "x".repeat(36));
         assert_eq!(filter.hide(&plain), plain);
     }

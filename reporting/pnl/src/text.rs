@@ -146,11 +146,12 @@ impl Summary {
     /// What a reader must know about the figures.
     pub fn caveats(&self) -> Vec<String> {
         let unpriced = (!self.unpriced.is_empty()).then(|| {
-            format!(
-                "Counted as 0, because no trade gives a price in {}: {}.",
-                self.quote,
-                self.unpriced.join(", ")
-            )
+            const NAMES_MAX: usize = 8;
+            let mut names = self.unpriced[..self.unpriced.len().min(NAMES_MAX)].join(", ");
+            if self.unpriced.len() > NAMES_MAX {
+                names += &format!(" and {} more", self.unpriced.len() - NAMES_MAX);
+            }
+            format!("Counted as 0, because no trade gives a price in {}: {names}.", self.quote)
         });
         let truncated = self.is_truncated.then(|| {
             format!("The history before {} is not available, and is left out.", time(self.from))

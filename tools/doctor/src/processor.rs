@@ -106,11 +106,12 @@ pub(super) fn clock_source(machine: &Machine) -> Finding {
         return Finding::fine(seen);
     }
     let offered = machine.read(&format!("{CLOCK}/available_clocksource")).unwrap_or_default();
-    let fix = match offered.split(' ').any(|it| it == "tsc") && current != "tsc" {
-        true => {
-            Fix::Command(format!("echo tsc > {}", machine.path(CLOCK) + "/current_clocksource"))
-        }
-        false => Fix::Manual("use a machine whose clock source is tsc or kvm-clock".to_owned()),
+    let fix = if current == "tsc" {
+        Fix::Manual("tsc is the fastest source, so something slows it down: measure again on an idle machine, outside any sandbox or emulator".to_owned())
+    } else if offered.split(' ').any(|source| source == "tsc") {
+        Fix::Command(format!("echo tsc > {}", machine.path(CLOCK) + "/current_clocksource"))
+    } else {
+        Fix::Manual("use a machine whose clock source is tsc".to_owned())
     };
     Finding::costs(seen, "each order reads the clock several times", fix)
 }

@@ -119,6 +119,8 @@ fn what_was_measured_decides() {
     assert!(matches!(found.fix, Fix::Command(it) if it.starts_with("echo tsc > ")));
     let found = check(processor::clock_source, &files[..1], slow, State::Costs);
     assert!(matches!(found.fix, Fix::Manual(_)));
+    let found = check(processor::clock_source, &[(current.as_str(), "tsc")], slow, State::Costs);
+    assert!(matches!(found.fix, Fix::Manual(advice) if !advice.contains("use a machine")));
 }
 
 #[test]

@@ -17,6 +17,22 @@ pub(super) const LATE_CANCEL: &str = "cancel";
 /// The rejections that only say that a setting is as the bot wants it.
 const HARMLESS_CODES: [i32; 3] = [-4046, -4059, -4171];
 
+/// Paths and methods that people guess, and the ones that they mean.
+const SYNONYMS: [(&str, &str); 12] = [
+    ("/obi", "GET /feed/v1/obi"),
+    ("/api/v3/obi", "GET /feed/v1/obi"),
+    ("/api/v3/imbalance", "GET /feed/v1/obi"),
+    ("/health", "GET /healthz"),
+    ("/api/v3/health", "GET /healthz"),
+    ("/ready", "GET /readyz"),
+    ("/ws-api", "/ws-api/v3"),
+    ("/ws-fapi", "/ws-fapi/v1"),
+    ("order.new", "order.place"),
+    ("order.create", "order.place"),
+    ("order.delete", "order.cancel"),
+    ("order.get", "order.status"),
+];
+
 /// The beginnings of paths that the exchange lacks, and why. The first that fits counts.
 const ROUTES: [(&str, &str); 12] = [
     ("/api/v1/", "Binance has retired /api/v1: use /api/v3, or update the client library"),
@@ -193,7 +209,10 @@ fn route_advice(request: &Rejected<'_>) -> String {
     if let Some((_, advice)) = ROUTES.iter().find(|(start, _)| path.starts_with(start)) {
         return (*advice).to_owned();
     }
+    let name = if route.is_some() { path.trim_end_matches('/') } else { request.name };
+    let synonym = SYNONYMS.iter().find(|(guess, _)| name.eq_ignore_ascii_case(guess));
     let similar = match route {
+        _ if let Some((_, meant)) = synonym => Some((*meant).to_owned()),
         Some((verb, path)) => similar_route(verb, path),
         None => similar_method(request.name).map(str::to_owned),
     };
