@@ -29,7 +29,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
 pub fn run(args: &arguments::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
-    let folder = tempfile::tempdir().context("cannot make a folder for the exchange")?;
+    let folder = platform::temporary::folder("outcry-bench-")
+        .context("cannot make a folder for the exchange")?;
     let memory = platform::memory_folder("outcry-bench-")?;
     let _exchange = start_exchange(folder.path(), memory.path(), &args.set)?;
     let data = folder.path().join("data");

@@ -4,9 +4,9 @@
 //! key for the secrets in its log. `bundle.json` names the build that packed it, and the result of its
 //! replay.
 
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, File, Permissions};
 use std::io::{self, Read, Seek, Write};
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
@@ -14,8 +14,8 @@ use inspect::point_in_time::PointInTime;
 use inspect::replay;
 use node::CopyRange;
 use node::offline::Folder;
-use node::seal::random_bytes;
 use serde_json::{Value, json};
+use tempfile::TempDir;
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 
@@ -23,26 +23,12 @@ const MANIFEST: &str = "bundle.json";
 /// The limit on the unpacked size of a bundle, which may come from an untrusted sender.
 const UNPACKED_BYTES_MAX: u64 = 16 << 30;
 
-/// A temporary folder, removed when dropped.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new() -> Result<Scratch> {
-        let name = format!("outcry-bundle-{:016x}", u64::from_le_bytes(random_bytes()?));
-        let path = std::env::temp_dir().join(name);
-        let made = DirBuilder::new().mode(0o700).create(&path);
-        made.with_context(|| {
-            format!("cannot make {}; TMPDIR names another place", path.display())
-        })?;
-        Ok(Scratch(path))
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // A destructor cannot report the error.
-        let _ = fs::remove_dir_all(&self.0);
-    }
+/// A temporary folder that only this user can read.
+fn scratch() -> Result<TempDir> {
+    let made = platform::temporary::folder("outcry-bundle-");
+    let folder = made.context("cannot make a temporary folder; TMPDIR names another place")?;
+    fs::set_permissions(folder.path(), Permissions::from_mode(0o700))?;
+    Ok(folder)
 }
 
 /// Packs the commands between two points in time. `None` means the beginning or the end of the log.
@@ -57,9 +43,9 @@ pub fn pack(
     let first = from.map_or(Ok(1), |from| from.command(&folder))?;
     let last = to.map_or(Ok(u64::MAX), |to| to.command(&folder))?;
     ensure!(first <= last, "it begins with command {first} and ends with {last}");
-    let scratch = Scratch::new()?;
+    let scratch = scratch()?;
     let part = CopyRange { after: first - 1, last, has_key: false, needs_history: false };
-    let packed = scratch.0.join("data");
+    let packed = scratch.path().join("data");
     node::copy(&folder, data, part, &packed, folder.node.identity.cluster)?;
     inspect::fault_hits::copy(data, &packed)?;
     let outcome = replay::replay(&packed, u64::MAX, true, &mut io::sink())?;
@@ -104,7 +90,7 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>> {
 pub struct Opened {
     folder: PathBuf,
     /// The bundle's manifest.
-    unpacked: Option<(Scratch, Value)>,
+    unpacked: Option<(TempDir, Value)>,
 }
 
 impl Opened {
@@ -122,10 +108,10 @@ pub fn open(data: &Path) -> Result<Opened> {
     if !data.is_file() {
         return Ok(Opened { folder: data.to_owned(), unpacked: None });
     }
-    let scratch = Scratch::new()?;
-    let about = unpack(File::open(data)?, &scratch.0)
+    let scratch = scratch()?;
+    let about = unpack(File::open(data)?, scratch.path())
         .with_context(|| format!("{} is not an intact bundle", data.display()))?;
-    Ok(Opened { folder: scratch.0.clone(), unpacked: Some((scratch, about)) })
+    Ok(Opened { folder: scratch.path().to_owned(), unpacked: Some((scratch, about)) })
 }
 
 /// Replays a data folder or a bundle, optionally as a story or quietly. Returns false if a bundle's result

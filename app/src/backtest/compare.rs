@@ -71,7 +71,7 @@ pub(super) fn write_result(outcome: &Outcome, folder: &Path, run: usize) -> Resu
 pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write) -> Result<u8> {
     ensure!(options.data.is_none(), "--data keeps one run: leave it out, or --vary and --seeds");
     let runs = runs(options)?;
-    let folder = tempfile::Builder::new().prefix("outcry-backtests-").tempdir();
+    let folder = platform::temporary::folder("outcry-backtests-");
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     convert_recording(options, &folder.path().join(RECORDING))?;
     let cores = thread::available_parallelism().map_or(1, usize::from);

@@ -35,9 +35,8 @@ pub(super) fn run(
     plan: Plan,
     stop: &AtomicBool,
 ) -> Result<ControlFlow<Outcome, Plan>> {
-    let mut temporary = tempfile::Builder::new();
-    temporary.prefix("outcry-backtest-");
-    let folder = temporary.tempdir().context("cannot make a temporary folder: set TMPDIR")?;
+    let folder = platform::temporary::folder("outcry-backtest-")
+        .context("cannot make a temporary folder: set TMPDIR")?;
     let runtime = platform::memory_folder("outcry-backtest-")?;
     let data = options.data.clone().unwrap_or_else(|| folder.path().join("data"));
     let (mut thread, exchange) = venue::start(options, &plan, (&data, runtime.path()), stop)?;

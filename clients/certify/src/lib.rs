@@ -56,7 +56,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
         "--volatility and --trend need prices that move: add --market generated"
     );
     options.isolation.check(&options.command)?;
-    let folder = tempfile::Builder::new().prefix("outcry-certify-").tempdir();
+    let folder = platform::temporary::folder("outcry-certify-");
     let mut folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let mut report = Report {
         command: options.command_line(),
@@ -96,7 +96,10 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     ran?;
     report.duration = text::now().saturating_sub(began);
     report.verdicts.sort_by_key(|it| (position(&it.scenario), it.seed));
-    folder.disable_cleanup(report.verdicts.iter().any(|it| it.folder.is_some()));
+    if report.verdicts.iter().any(|verdict| verdict.folder.is_some()) {
+        folder.disable_cleanup(true);
+        platform::temporary::keep(folder.path());
+    }
     write!(out, "{}", terminal::summary(&report))?;
     options.report.iter().try_for_each(|file| report::write(&report, file))?;
     Ok(report.status())

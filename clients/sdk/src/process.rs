@@ -1,6 +1,7 @@
 //! The launcher of `outcry` processes.
 
 use std::fs::{self, File};
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -43,7 +44,8 @@ impl Process {
 
     /// Starts any command. Its output is appended to `log`, and its input is a pipe that stays open.
     pub fn spawn(command: &mut Command, log: &Path) -> io::Result<Process> {
-        let output = File::options().create(true).append(true).open(log);
+        // The banner of a demo has secrets.
+        let output = File::options().create(true).append(true).mode(0o600).open(log);
         let output = output
             .map_err(|it| io::Error::other(format!("cannot write {}: {it}", log.display())))?;
         let log_start = output.metadata()?.len() as usize;

@@ -21,11 +21,12 @@ mod real_timeouts;
 #[path = "../preload/src/shared.rs"]
 mod shared;
 mod system;
+pub mod temporary;
 pub mod thread_names;
 pub mod virtual_clock;
 pub mod wake;
 
 pub use system::{
-    boot_id, check_choice, closed_by_peer, is_portable, load_average, memory_folder, require_linux,
-    shared_memory,
+    boot_id, check_choice, closed_by_peer, is_portable, load_average, require_linux, shared_memory,
 };
+pub use temporary::memory_folder;

@@ -57,13 +57,43 @@ pub fn pin_thread(core: usize) -> io::Result<()> {
     require_linux("pinning", "leave threads.cores empty")?;
     match core_affinity::set_for_current(core_affinity::CoreId { id: core }) {
         true => Ok(()),
-        false => Err(io::Error::other("choose one of the allowed cores")),
+        false => {
+            Err(io::Error::other(format!("choose one of the allowed cores, {:?}", allowed_cores())))
+        }
     }
 }
 
 /// The cores on which this thread may run.
 pub fn allowed_cores() -> Vec<usize> {
     core_affinity::get_core_ids().unwrap_or_default().into_iter().map(|core| core.id).collect()
+}
+
+/// The kernel's id of this thread. `None` without `/proc`.
+pub fn thread_id() -> Option<u32> {
+    let path = fs::read_link("/proc/thread-self").ok().filter(|_| !is_portable())?;
+    path.file_name()?.to_str()?.parse().ok()
+}
+
+/// The cores on which a thread of this process may run, as the kernel reports them now.
+pub fn cores_of_thread(id: u32) -> Option<Vec<usize>> {
+    let status = fs::read_to_string(format!("/proc/self/task/{id}/status")).ok()?;
+    let list = status.lines().find_map(|line| line.strip_prefix("Cpus_allowed_list:"))?;
+    let mut cores = Vec::new();
+    for range in list.trim().split(',') {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        cores.extend(first.parse::<usize>().ok()?..=last.parse().ok()?);
+    }
+    Some(cores)
+}
+
+/// Whether this process was started with the signal ignored, as `nohup` does with SIGHUP.
+pub fn is_signal_ignored(signal: i32) -> bool {
+    // SAFETY: the type consists of integers, and without a new action the call only writes to it.
+    unsafe {
+        let mut action: libc::sigaction = std::mem::zeroed();
+        libc::sigaction(signal, std::ptr::null(), &mut action) == 0
+            && action.sa_sigaction == libc::SIG_IGN
+    }
 }
 
 fn usage() -> libc::rusage {

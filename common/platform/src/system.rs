@@ -6,8 +6,6 @@ use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::{env, io};
 
-use tempfile::TempDir;
-
 const VARIABLE: &str = "OUTCRY_PLATFORM";
 
 /// Whether this process does without the calls and files of Linux.
@@ -42,16 +40,6 @@ pub fn require_linux(feature: &str, alternative: &str) -> io::Result<()> {
 /// The folder for files that processes share, and that need not survive a reboot.
 pub fn shared_memory() -> PathBuf {
     if is_portable() { env::temp_dir() } else { "/dev/shm".into() }
-}
-
-/// Makes a temporary folder, in shared memory if that has room. A container has only 64 MB of it by default.
-pub fn memory_folder(prefix: &str) -> io::Result<TempDir> {
-    const FREE_BYTES_MIN: u64 = 256 << 20;
-    let free =
-        rustix::fs::statvfs(shared_memory()).map_or(0, |space| space.f_bavail * space.f_frsize);
-    let in_memory =
-        (free >= FREE_BYTES_MIN).then(|| TempDir::with_prefix_in(prefix, shared_memory()));
-    in_memory.and_then(Result::ok).map_or_else(|| TempDir::with_prefix(prefix), Ok)
 }
 
 /// The average number of runnable threads in the last minute, rounded down; 0 if the system does not tell it.

@@ -82,6 +82,10 @@ pub fn release_log(data: &Path) {
 }
 
 impl Leftover {
+    pub fn at(folder: PathBuf) -> Leftover {
+        Leftover { bytes: size(&folder), folder }
+    }
+
     /// Whether it may have the only copy of acknowledged commands. Its data folder could have been moved.
     pub fn has_log_of_a_crash(&self) -> bool {
         self.folder.join("log").exists() && self.folder.join("run").exists()
@@ -108,7 +112,7 @@ pub fn find(shared_memory: &Path) -> Vec<Leftover> {
         Some((entry.path(), id))
     });
     ours.filter(|(folder, id)| is_unused(folder, id))
-        .map(|(folder, _)| Leftover { bytes: size(&folder), folder })
+        .map(|(folder, _)| Leftover::at(folder))
         .collect()
 }
 

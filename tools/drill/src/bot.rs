@@ -82,7 +82,8 @@ fn run(
     start_nodes: StartNodes<'_>,
     signals: &Signals,
 ) -> Result<History> {
-    let (scratch, bot_folder) = (Scratch::new()?, tempfile::tempdir()?);
+    let (scratch, bot_folder) =
+        (Scratch::new()?, platform::temporary::folder("outcry-drill-bot-")?);
     eprintln!("drill: {NODES} nodes start");
     let mirrors = &vec![args.mirrors.clone(); NODES];
     let layout = Layout { mirrors, ..scratch.layout(NODES, faketime) };

@@ -18,14 +18,16 @@ pub(super) struct Scratch {
 impl Scratch {
     pub(super) fn new() -> Result<Scratch> {
         // The name is random, because each container gives a drill the same process id.
-        let folder = tempfile::Builder::new().prefix("outcry-drill-").tempdir();
+        let folder = platform::temporary::folder("outcry-drill-");
         let path = folder.context("cannot make a folder; TMPDIR names another place")?.keep();
         let name = path.file_name().unwrap_or_default();
         let shared = match platform::shared_memory() {
             memory if memory.is_dir() && !platform::is_portable() => memory.join(name),
             _ => path.join("shared"),
         };
-        fs::create_dir_all(&shared).with_context(|| format!("cannot make {}", shared.display()))?;
+        let made =
+            fs::create_dir_all(&shared).and_then(|()| platform::temporary::mark_as_own(&shared));
+        made.with_context(|| format!("cannot make {}", shared.display()))?;
         Ok(Scratch { path, shared, is_kept: false })
     }
 
@@ -48,7 +50,9 @@ impl Scratch {
 impl Drop for Scratch {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.shared);
-        if !self.is_kept {
+        if self.is_kept {
+            platform::temporary::keep(&self.path);
+        } else {
             let _ = fs::remove_dir_all(&self.path);
         }
     }
