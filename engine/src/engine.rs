@@ -5,7 +5,7 @@ use crate::event_buffer::EventBuffer;
 use crate::fix_connections::{FixConnections, is_logon};
 use crate::futures::state::Futures;
 use crate::gateways::{GatewaySlot, Gateways};
-use crate::matching::slab::{Order, Phase};
+use crate::matching::slab::{Order, Phase, with_commission};
 use crate::order_manager::closed_client_ids::{ClientIdKey, ClosedClientIds};
 use crate::order_manager::ledger::{Balance, Ledger};
 use crate::order_manager::lists::{OrderList, OrderLists};
@@ -39,7 +39,7 @@ pub(crate) enum PriceStage {
 }
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 17;
+pub const RULES_VERSION: u32 = 18;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -426,6 +426,8 @@ impl Engine {
             Command::SetKillSwitch(set) => self.set_kill_switch(set, out),
             Command::SetTradingRules(set) => self.set_trading_rules(set, out),
             Command::SetCalendar(set) => self.set_calendar(set, out),
+            Command::SetTradingCalendar(set) => self.set_trading_calendar(set, out),
+            Command::SetCommissionAsset(set) => self.set_commission_asset(set, out),
             Command::SetIdempotencyWindow(set) => self.set_idempotency_window(set, out),
             Command::NewOrderWithTerms(new) => self.new_order_with_terms(new, out),
             Command::NewOrderList(new) => self.new_order_list(new, out),
@@ -651,6 +653,13 @@ impl Engine {
 
     pub fn asset_named(&self, name: &AssetName) -> Option<AssetId> {
         self.venue.asset_named(name)
+    }
+
+    /// The commission that a new order must be able to pay on top of this cost.
+    pub fn commission_to_cover(&self, request: &command::OrderRequest, cost: Amount) -> Amount {
+        let market = self.venue.market(request.instrument);
+        let rate = market.and_then(|market| self.rate_to_reserve(request, market));
+        with_commission(cost, rate) - cost
     }
 
     /// Returns the free and the locked balance; zero if the account never had the asset.

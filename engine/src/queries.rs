@@ -3,7 +3,8 @@
 use crate::matching::book::Level;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Phase;
-use crate::order_manager::orders::{Extra, Orders};
+use crate::order_manager::extra::Extra;
+use crate::order_manager::orders::Orders;
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::futures::ContractTerms;
 use protocol::*;

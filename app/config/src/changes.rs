@@ -11,6 +11,7 @@ use anyhow::Result;
 use gateway_core::exchange_info::Adjustable;
 use node::seal::Sealer;
 use node::venue::{KeyState, VenueState};
+use protocol::calendar::TradingCalendar;
 use protocol::command::*;
 use protocol::hash::hash_bytes;
 use protocol::instrument::Symbol;
@@ -132,10 +133,9 @@ impl<'a> Changes<'a> {
         }
         if let Some(file) = wanted.calendar {
             let state = self.state.calendars.get(&symbol).copied();
-            let is_same = current.is_none() || state.unwrap_or([CalendarEntry::NONE; _]) == file;
-            let numbers = file.map(|it| [it.weekdays.into(), it.second.into(), it.status as u128]);
+            let is_same = current.is_none() || state.unwrap_or(TradingCalendar::NONE) == file;
             let item = Item::Calendar(symbol);
-            let [is_changed] = self.changed(item, [checksum(numbers.as_flattened())], is_same)?;
+            let [is_changed] = self.changed(item, [calendar_checksum(&file)], is_same)?;
             wanted.calendar = is_changed.then_some(file);
             self.note_kept(item, !is_changed);
         }
@@ -208,6 +208,7 @@ impl<'a> Changes<'a> {
 
     /// `None` if the key is left as it is.
     fn key(&mut self, wanted: &Key) -> Result<Option<Key>> {
+        let wanted = &wanted.with_secret(self.sealer)?;
         let (item, current) = (Item::Key(wanted.key), self.state.keys.get(&wanted.key));
         let Some(file) = &wanted.settings else {
             // Every release has removed such a key at each start.
@@ -219,6 +220,7 @@ impl<'a> Changes<'a> {
         let material = match &file.material {
             Material::Secret(secret) => secret.as_bytes(),
             Material::PublicKey(der) => der,
+            Material::GeneratedSecret => unreachable!("the key has its secret"),
         };
         let keyed = |parts: &[&[u8]]| self.sealer.digest(parts).map(u32::from_le_bytes);
         let checksums = [
@@ -328,6 +330,24 @@ impl<'a> Changes<'a> {
     fn note_kept(&mut self, item: Item, is_kept: bool) {
         self.kept.extend(is_kept.then(|| item.id()));
     }
+}
+
+/// That of a weekly calendar in UTC covers only the entries, as in the logs of earlier releases.
+fn calendar_checksum(calendar: &TradingCalendar) -> u32 {
+    let mut numbers = Vec::new();
+    for entry in calendar.entries {
+        numbers.extend([entry.weekdays.into(), entry.second.into(), entry.status as u128]);
+    }
+    if !calendar.is_weekly_in_utc() {
+        numbers.push(hash_bytes(calendar.zone.as_bytes(), 0).into());
+        for offset in calendar.used_offsets() {
+            numbers.extend([u128::from(offset.from), offset.minutes.cast_unsigned().into()]);
+        }
+        for closure in calendar.used_closures() {
+            numbers.extend([u128::from(closure.day), closure.second.into()]);
+        }
+    }
+    checksum(&numbers)
 }
 
 fn checksum(values: &[u128]) -> u32 {

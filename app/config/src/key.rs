@@ -6,9 +6,9 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use gateway_core::state::signature::{InvalidKey, Verifier};
-use node::seal::{SEALED_OVERHEAD, Secret};
+use node::seal::{SEALED_OVERHEAD, Sealer, Secret};
 use protocol::KeyKind;
-use protocol::command::KEY_MATERIAL_LENGTH_MAX;
+use protocol::command::{ApiKey, KEY_MATERIAL_LENGTH_MAX};
 
 /// The longest secret whose sealed form fits a record.
 pub const SECRET_LENGTH_MAX: usize = KEY_MATERIAL_LENGTH_MAX - SEALED_OVERHEAD;
@@ -20,6 +20,14 @@ pub enum Material {
     Secret(Secret),
     /// DER of the SPKI.
     PublicKey(Vec<u8>),
+    /// An HMAC secret that is known only with the data folder: see [`generated_secret`].
+    GeneratedSecret,
+}
+
+/// The secret of a key with `generate_secret`. It is derived from `secret.key`, so all nodes of a cluster agree on it.
+pub fn generated_secret(key: &ApiKey, sealer: &Sealer) -> anyhow::Result<String> {
+    let bytes: [u8; 32] = sealer.digest(&[b"generated secret", key.as_bytes()])?;
+    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
 pub(crate) const PUBLIC_KEY_ALLOWED: &str = "the public key as PEM (-----BEGIN PUBLIC KEY-----) or as base64 of its DER (SPKI): Ed25519, \

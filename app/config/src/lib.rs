@@ -7,16 +7,19 @@
 //! docs/reference/configuration.md lists every key.
 
 mod admin_changes;
+mod calendar;
 pub mod certificate;
 mod changes;
 pub mod contract;
 mod contract_table;
 mod dry_run;
 mod fault;
+mod fee_values;
 mod filters;
 pub mod generated;
 pub mod history;
 pub mod import;
+mod instrument_table;
 mod key;
 pub mod local;
 mod mirror;
@@ -34,7 +37,7 @@ mod tests;
 
 pub use admin_changes::START_SLOT;
 pub use changes::Changes;
-pub use key::{Material, SECRET_LENGTH_MAX};
+pub use key::{Material, SECRET_LENGTH_MAX, generated_secret};
 pub use local::{Durability, Fused, Local, LogFormat, SETTINGS, Waiting};
 pub use mirror::Mirror;
 pub use plan::{Plan, PlanError, plan, plan_with_demo};
@@ -52,6 +55,21 @@ use cli_support::open::Kind;
 
 /// The largest configuration file.
 pub const CONFIG_BYTES_MAX: u64 = 64 << 20;
+
+/// The tables of a file, other than those of local settings.
+const TABLES: [&str; 11] = [
+    "venue",
+    "instrument_defaults",
+    "instrument",
+    "contract",
+    "mirror",
+    "account",
+    "deposit",
+    "fees",
+    "rate_limit",
+    "risk",
+    "fault",
+];
 
 /// A completely read and validated configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -156,6 +174,8 @@ fn read(
         let table = document.parse()?;
         let mut top = Section::top(&document, &table);
         layers.file(&mut top)?;
+        // A mistyped table would otherwise show only as a name that another table misses.
+        top.reject_unknown_keys(&TABLES)?;
         venue = venue::read(&mut top, read_file, names)?;
         fault_rules = fault::read(&mut top)?;
         top.finish()?;

@@ -6,17 +6,19 @@
 use super::contract::{DEFAULT_RATES, DEMO_WALLET, INSURANCE_ACCOUNT, collision};
 use super::key::Material;
 use super::local::IDEMPOTENCY_WINDOW;
-use super::rules::{calendar_text, risk_text, rules_fields};
+use super::rules::{risk_text, rules_fields};
 use super::source::{ConfigError, Source};
 use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
-use super::{Account, Config, history, names};
+use super::{Account, Config, calendar, history, names};
 use engine::{Engine, RULES_VERSION};
+use gateway_core::calendar::enters_phase;
 use gateway_core::exchange_info::shape::{
     CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
 };
 use gateway_core::state::limits::RULES_PER_KIND_MAX;
 use node::seal::Sealer;
 use node::venue::{KeyState, Rates, VenueState};
+use protocol::calendar::{SetTradingCalendar, TradingCalendar};
 use protocol::command::*;
 use protocol::event::TransferExecuted;
 use protocol::futures::{ContractDefinition, DefineContract};
@@ -190,13 +192,16 @@ fn compare(
         planner.at(&instrument.source).instrument(instrument);
         instrument.history_seed.iter().for_each(|seed| planner.history(instrument, *seed));
         instrument.trading.iter().for_each(|rules| planner.trading(symbol, *rules));
-        instrument.calendar.iter().for_each(|calendar| planner.calendar(symbol, *calendar));
+        instrument.calendar.iter().for_each(|calendar| planner.calendar(instrument, calendar));
     }
     venue.assets.iter().for_each(|name| planner.at(&Source::Default).asset(*name));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).account(it));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).bnb_burn(it));
     planner.contracts(venue);
     venue.fees.iter().for_each(|it| planner.at(&it.source).fees(it));
+    if let Some(is_quote) = venue.charges_in_quote {
+        planner.at(&Source::Default).commission_asset(is_quote);
+    }
     venue.keys.iter().for_each(|it| planner.at(&it.source).key(it));
     // Limits that are only our default are for a new log: an old one has its own.
     let limits = venue.rate_limits.iter().filter(|it| is_new || it.source != Source::Default);
@@ -405,7 +410,10 @@ impl<'p> Planner<'p> {
     }
 
     fn key(&mut self, wanted: &Key) {
-        let Key { key, account, settings, source } = wanted;
+        let Key { key, account, settings, source } = &match wanted.with_secret(self.sealer) {
+            Ok(complete) => complete,
+            Err(error) => return self.conflict(&wanted.source, format!("{error:#}"), ""),
+        };
         let current = self.state.keys.get(key);
         let Some(settings) = settings else {
             if current.is_some() {
@@ -429,6 +437,7 @@ impl<'p> Planner<'p> {
         };
         let material = match &settings.material {
             Material::PublicKey(der) => Bytes::new(der).map_err(|error| error.to_string()),
+            Material::GeneratedSecret => unreachable!("the key has its secret"),
             Material::Secret(secret) => self
                 .sealer
                 .seal(secret.as_bytes(), key.as_str().as_bytes())
@@ -452,6 +461,7 @@ impl<'p> Planner<'p> {
     fn is_same_material(&self, key: &ApiKey, current: &KeyState, settings: &KeySettings) -> bool {
         match &settings.material {
             _ if current.kind != settings.kind => false,
+            Material::GeneratedSecret => unreachable!("the key has its secret"),
             Material::PublicKey(der) => current.material.as_bytes() == der,
             Material::Secret(secret) => {
                 let aad = key.as_str().as_bytes();
@@ -555,13 +565,30 @@ impl<'p> Planner<'p> {
         }
     }
 
-    fn calendar(&mut self, symbol: Symbol, entries: Calendar) {
-        const EMPTY: Calendar = [CalendarEntry::NONE; CALENDAR_ENTRIES_MAX];
-        let current = self.state.calendars.get(&symbol).copied().unwrap_or(EMPTY);
-        if current != entries {
-            let (old, new) = (calendar_text(&current), calendar_text(&entries));
-            let text = format!("~ calendar of {symbol}  {old} → {new}");
-            self.propose(SetCalendar { envelope: ENVELOPE, symbol, entries }, text);
+    fn calendar(&mut self, instrument: &Instrument, calendar: &TradingCalendar) {
+        let symbol = instrument.definition.symbol;
+        let current = self.state.calendars.get(&symbol).unwrap_or(&TradingCalendar::NONE);
+        if current == calendar {
+            return;
+        }
+        let enters_phase = match self.state.instruments.get(&symbol) {
+            Some(existing) => enters_phase(existing.status, current, calendar),
+            None => instrument.begins_in_phase,
+        };
+        let old = calendar::text(current);
+        let text = format!("~ calendar of {symbol}  {old} → {}", calendar::text(calendar));
+        let calendar = *calendar;
+        self.propose(
+            SetTradingCalendar { envelope: ENVELOPE, symbol, calendar, enters_phase },
+            text,
+        );
+    }
+
+    fn commission_asset(&mut self, is_quote: bool) {
+        if is_quote != self.state.charges_in_quote {
+            let change = if is_quote { "received → quote" } else { "quote → received" };
+            let text = format!("~ fees of the venue asset  {change}");
+            self.propose(SetCommissionAsset { envelope: ENVELOPE, is_quote }, text);
         }
     }
 

@@ -18,6 +18,8 @@ pub enum Names {
     AlsoOthers,
 }
 
+const INSTRUMENT_SYNONYMS: [&str; 4] = ["symbol", "stock", "pair", "market"];
+
 pub(crate) type Result<T> = std::result::Result<T, ConfigError>;
 
 /// One file and what was read of it.
@@ -76,13 +78,27 @@ pub(crate) struct Section<'r, 'd> {
     /// Where it begins.
     at: usize,
     table: Option<&'r DeTable<'d>>,
+    /// Has the values of the keys that `table` lacks.
+    defaults: Option<&'r DeTable<'d>>,
     known: Vec<String>,
 }
 
 impl<'r, 'd> Section<'r, 'd> {
     pub(crate) fn top(document: &'r Document<'d>, table: &'r Spanned<DeTable<'d>>) -> Self {
         let (path, at) = (String::new(), table.span().start);
-        Section { document, path, at, table: Some(table.get_ref()), known: Vec::new() }
+        Section {
+            document,
+            path,
+            at,
+            table: Some(table.get_ref()),
+            defaults: None,
+            known: Vec::new(),
+        }
+    }
+
+    /// An unread copy of this table, in which `defaults` supplies the missing keys.
+    pub(crate) fn with_defaults(&self, defaults: &Section<'r, 'd>) -> Section<'r, 'd> {
+        Section { path: self.path.clone(), defaults: defaults.table, known: Vec::new(), ..*self }
     }
 
     pub(crate) fn source(&self) -> Source {
@@ -103,8 +119,9 @@ impl<'r, 'd> Section<'r, 'd> {
 
     pub(crate) fn take(&mut self, key: &str) -> Option<Item<'r, 'd>> {
         self.known.push(key.to_string());
-        let table = self.table?;
-        let value = table.iter().find(|(name, _)| name.get_ref() == key)?.1;
+        let mut entries =
+            self.table.into_iter().chain(self.defaults).flat_map(|table| table.iter());
+        let value = entries.find(|(name, _)| name.get_ref() == key)?.1;
         Some(Item { document: self.document, path: self.path_of(key), value })
     }
 
@@ -147,6 +164,7 @@ impl<'r, 'd> Section<'r, 'd> {
                 path: self.path_of(key),
                 at: self.at,
                 table: None,
+                defaults: None,
                 known: Vec::new(),
             }),
         }
@@ -177,9 +195,16 @@ impl<'r, 'd> Section<'r, 'd> {
 
     /// Rejects the first key that was never requested.
     pub(crate) fn finish(self) -> Result<()> {
-        let table = self.table.into_iter().flat_map(|table| table.keys());
-        let unknown = table
-            .filter(|key| !self.known.iter().any(|known| known == key.get_ref()))
+        self.reject_unknown_keys(&[])
+    }
+
+    /// Rejects the first key that was never requested, and is not among those that will be.
+    pub(crate) fn reject_unknown_keys(&self, later: &[&str]) -> Result<()> {
+        let known =
+            Vec::from_iter(self.known.iter().map(String::as_str).chain(later.iter().copied()));
+        let keys = self.table.into_iter().chain(self.defaults).flat_map(|table| table.keys());
+        let unknown = keys
+            .filter(|key| !known.contains(&key.get_ref().as_ref()))
             .min_by_key(|key| key.span().start);
         let Some(key) = unknown else { return Ok(()) };
         let source = self.document.source(key.span().start);
@@ -191,8 +216,13 @@ impl<'r, 'd> Section<'r, 'd> {
             let what = format!("{what}: it belongs in `{}`", filter.key());
             return Err(ConfigError::new(source, what, table));
         }
-        let near = did_you_mean(key.get_ref(), self.known.iter().map(String::as_str));
-        Err(ConfigError::new(source, what + &near, self.known.join(", ")))
+        if self.path.is_empty()
+            && INSTRUMENT_SYNONYMS.contains(&key.get_ref().trim_end_matches('s'))
+        {
+            return Err(ConfigError::new(source, what, "[[instrument]] defines a symbol"));
+        }
+        let near = did_you_mean(key.get_ref(), known.iter().copied());
+        Err(ConfigError::new(source, what + &near, known.join(", ")))
     }
 
     /// Returns the first of this table's filters that has such a field.
@@ -272,6 +302,16 @@ impl<'r, 'd> Item<'r, 'd> {
         match self.value.get_ref() {
             DeValue::String(text) => Ok(text),
             _ => Err(self.type_error(allowed)),
+        }
+    }
+
+    /// A text, or one of TOML's dates and times as it is written.
+    pub(crate) fn text_or_date(&self, allowed: &str) -> Result<&'r str> {
+        match self.value.get_ref() {
+            DeValue::Datetime(_) => {
+                Ok(self.document.text.get(self.value.span()).unwrap_or_default())
+            }
+            _ => self.text(allowed),
         }
     }
 
@@ -368,6 +408,7 @@ impl<'r, 'd> Item<'r, 'd> {
                 path: self.path.clone(),
                 at: self.value.span().start,
                 table: Some(table),
+                defaults: None,
                 known: Vec::new(),
             }),
             _ => Err(self.type_error("a table")),

@@ -1,10 +1,7 @@
-//! Trading rules, calendars and risk limits: their parsing from the file, and their text in a plan.
+//! Trading rules and risk limits: their parsing from the file, and their text in a plan.
 
 use super::reader::{Item, Result, Section};
-use gateway_core::calendar::{
-    DAYS_ALLOWED, TIME_ALLOWED, calendar_of, days_text, entries, parse_days, parse_status,
-    parse_time, settable_words, time_text,
-};
+use gateway_core::calendar::{parse_status, settable_words};
 use gateway_core::exchange_info::shape::{Kind, decimal_text};
 use protocol::command::*;
 use protocol::{Amount, InstrumentStatus, Price};
@@ -61,38 +58,6 @@ fn count(section: &mut Section<'_, '_>, key: &str, max: u32) -> Result<u32> {
     section.value(key, 0, "0", |item| item.integer(0, max))
 }
 
-/// `calendar = [{ days, time, status }]`.
-pub(crate) fn calendar(list: &Item<'_, '_>) -> Result<Calendar> {
-    const ALLOWED: &str =
-        "a list of { days = \"mon-fri\", time = \"09:30:00\", status = \"TRADING\" }";
-    let items = list.noted(|list| list.list(ALLOWED))?;
-    let read = items.iter().map(|item| entry(item.section()?)).collect::<Result<Vec<_>>>()?;
-    let what = format!("`{}`: {} entries", list.path, read.len());
-    calendar_of(&read)
-        .ok_or_else(|| list.error(what, format!("at most {CALENDAR_ENTRIES_MAX} entries")))
-}
-
-fn entry(mut section: Section<'_, '_>) -> Result<CalendarEntry> {
-    let statuses = settable_words();
-    let weekdays = text(&mut section, "days", "\"mon-fri\"", DAYS_ALLOWED, parse_days)?;
-    let second = text(&mut section, "time", "\"09:30:00\"", TIME_ALLOWED, parse_time)?;
-    let status = text(&mut section, "status", "\"TRADING\"", &statuses, parse_status)?;
-    section.finish()?;
-    Ok(CalendarEntry { weekdays, second, status })
-}
-
-fn text<T>(
-    section: &mut Section<'_, '_>,
-    key: &str,
-    example: &str,
-    allowed: &str,
-    parse: fn(&str) -> Option<T>,
-) -> Result<T> {
-    let item = section.need(key, example)?;
-    let text = item.text(allowed)?;
-    parse(text).ok_or_else(|| item.error(format!("`{}`: {text:?} is not that", item.path), allowed))
-}
-
 /// A status that the file may set.
 pub(crate) fn status(item: &Item<'_, '_>) -> Result<InstrumentStatus> {
     let allowed = settable_words();
@@ -130,16 +95,6 @@ pub(crate) fn rules_fields(rules: &TradingRules) -> Vec<(&'static str, String)> 
         ("volatility_minutes", rules.volatility_minutes.to_string()),
         ("volatility_auction_s", rules.volatility_auction_s.to_string()),
     ]
-}
-
-pub(crate) fn calendar_text(calendar: &Calendar) -> String {
-    let entries = entries(calendar).map(|entry| {
-        format!("{} {} {}", days_text(entry.weekdays), time_text(entry.second), entry.status)
-    });
-    match entries.collect::<Vec<_>>().join(", ") {
-        text if text.is_empty() => "none".to_string(),
-        text => text,
-    }
 }
 
 /// The limits that are set, as text.

@@ -165,7 +165,7 @@ fn an_error_in_a_file_is_reported_with_its_location() {
     check(
         "x = 1",
         "t.toml:1:1: unknown key `x` in the file; allowed: server, tls, data, log, \
-         threads, limits, cluster, standby, admin, history, latency, feed, fanout, itch, fix, report, faults, synthetic, demo, venue, instrument, contract, \
+         threads, limits, cluster, standby, admin, history, latency, feed, fanout, itch, fix, report, faults, synthetic, demo, venue, instrument_defaults, instrument, contract, \
          mirror, account, deposit, fees, rate_limit, risk, fault",
     );
     check(
@@ -190,8 +190,8 @@ fn an_error_in_a_file_is_reported_with_its_location() {
     check(
         "[threads]\ncores = [2, 2]",
         "t.toml:2:9: `threads.cores`: \"2,2\" is not allowed; allowed: a list of distinct core \
-         numbers of the operating system, 0 to 1023: the first for sequencer and replication, \
-         the second for the engine; empty: no pinning",
+         numbers of the operating system, 0 to 1023: one for the engine, or one for sequencer and \
+         replication and a second for the engine; auto: one is chosen; empty: no pinning",
     );
     check("log = 3", "t.toml:1:7: `log` is a whole number; allowed: a table");
     check("[log]\n[log]", "t.toml:2:2: not TOML: duplicate key");
@@ -310,8 +310,8 @@ fn an_error_in_the_venue_is_reported_with_its_location() {
     check_venue(
         "secret = \"alice-secret\"",
         "",
-        "t.toml:17:1: an HMAC key without its secret; allowed: secret = \"…\" or secret_file = \
-         \"…\"",
+        "t.toml:17:1: an HMAC key without its secret; allowed: secret = \"…\", secret_file = \
+         \"…\" or generate_secret = true",
     );
     check_venue(
         "kind = \"ed25519\"",
@@ -580,7 +580,7 @@ fn a_plan_on_an_empty_log_is_everything_and_then_nothing() {
     let mut exchange = Exchange::new();
     let plan = exchange.plan(VENUE).unwrap();
     let expected = "\
-+ genesis with version 17 of the rules
++ genesis with version 18 of the rules
 + instrument BTCUSDT BTC/USDT TRADING PRICE_FILTER LOT_SIZE
 + account alice trade group 7 [TRADE DEPOSIT WITHDRAW]
 + account bob [TRADE DEPOSIT WITHDRAW]
@@ -654,7 +654,7 @@ fn a_log_of_older_rules_goes_on_under_the_newest() {
     exchange.apply(&joined.into());
     let plan = exchange.plan("server.idempotency_window_s = 5").unwrap();
     let expected = "\
-~ version of the rules  2 → 17
+~ version of the rules  2 → 18
 ~ venue server.idempotency_window_s  0 → 5
 ";
     assert_eq!(plan.to_string(), expected);

@@ -1,23 +1,20 @@
 //! The venue as the file states it: instruments, accounts, keys, balances, fees, limits.
 
-use super::filters::filters;
-use super::generated::{self, Prices};
-use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, public_key};
+use super::fee_values::{is_quote_asset, rates};
+pub use super::instrument_table::Instrument;
+use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, generated_secret, public_key};
 use super::mirror::{self, Mirror};
 use super::reader::{Item, Names, Result, Section};
 use super::source::{ConfigError, Source, did_you_mean};
-use super::spot_options::{instrument_options, self_trade_prevention};
-use super::{contract_table, history, rules};
+use super::{contract_table, instrument_table, rules};
 use crate::import::import_response;
 use gateway_core::exchange_info::quoted;
 use gateway_core::exchange_info::shape::{Kind, Word};
-use node::seal::Secret;
+use node::seal::{Sealer, Secret};
 use node::venue::{RateLimitId, Rates};
 use protocol::command::{
-    AccountName, ApiKey, COMMISSION_RATE_MAX, Calendar, RiskLimits, TradingRules, TransferId,
-    VenueLimits, account_permission, key_permission,
+    AccountName, ApiKey, RiskLimits, TransferId, VenueLimits, account_permission, key_permission,
 };
-use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::{
     Amount, FeeScope, InstrumentDefinition, KeyKind, RateLimitInterval, RateLimitKind, Text,
@@ -30,6 +27,9 @@ pub(crate) type ReadFile<'f> = &'f dyn Fn(&Path) -> std::result::Result<Vec<u8>,
 
 /// The beginning of the transfer id of an account's `balances`.
 const OPENING: &str = "open/";
+
+/// In `balances`, it stands for each base asset that is not named there.
+const OTHER_BASE_ASSETS: &str = "*";
 
 const ACCOUNT_PERMISSIONS: &[(&str, u32)] = &[
     ("TRADE", account_permission::TRADE as u32),
@@ -50,39 +50,6 @@ const RATE_LIMITS: &[(RateLimitKind, RateLimitInterval, u32, u32)] = &[
     (RateLimitKind::Orders, RateLimitInterval::Day, 1, 200_000),
     (RateLimitKind::RawRequests, RateLimitInterval::Minute, 5, 300_000),
 ];
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Instrument {
-    pub definition: InstrumentDefinition,
-    /// If false, the current status is kept. It is false if the file gives no status, or also gives a calendar.
-    pub status_given: bool,
-    /// `None` keeps the current rules.
-    pub trading: Option<TradingRules>,
-    /// `None` keeps the current calendar.
-    pub calendar: Option<Calendar>,
-    /// The seed of the synthetic history that the instrument gets when it is first defined.
-    pub history_seed: Option<u32>,
-    pub prices: Prices,
-    /// `None` for a spot symbol. The quote asset of a contract's definition is its wallet.
-    pub contract: Option<ContractDefinition>,
-    pub source: Source,
-}
-
-impl Instrument {
-    /// A spot symbol that has only its definition.
-    pub fn new(definition: InstrumentDefinition, source: Source) -> Instrument {
-        Instrument {
-            definition,
-            status_given: false,
-            trading: None,
-            calendar: None,
-            history_seed: None,
-            prices: Prices::NotGiven,
-            contract: None,
-            source,
-        }
-    }
-}
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Account {
@@ -108,6 +75,20 @@ pub struct KeySettings {
     pub kind: KeyKind,
     pub permissions: u8,
     pub material: Material,
+}
+
+impl Key {
+    /// This key with its secret, if that is to be generated.
+    pub(crate) fn with_secret(&self, sealer: &Sealer) -> anyhow::Result<Key> {
+        let mut key = self.clone();
+        if let Some(settings) = &mut key.settings
+            && settings.material == Material::GeneratedSecret
+        {
+            let secret = generated_secret(&self.key, sealer)?;
+            settings.material = Material::Secret(Secret::new(secret.into_bytes()));
+        }
+        Ok(key)
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -193,6 +174,8 @@ pub struct Venue {
     pub keys: Vec<Key>,
     pub deposits: Vec<Deposit>,
     pub fees: Vec<Fees>,
+    /// Whether spot commission is charged in the quote asset. `None` keeps the current choice.
+    pub charges_in_quote: Option<bool>,
     pub rate_limits: Vec<RateLimit>,
     pub risk: Vec<Risk>,
     pub mirrors: Vec<Mirror>,
@@ -273,9 +256,7 @@ pub(crate) fn read(
         risk: BTreeMap::new(),
     };
     reader.venue(top.section("venue")?)?;
-    for section in top.sections("instrument")? {
-        reader.instrument(section)?;
-    }
+    reader.instruments(top)?;
     for section in top.sections("contract")? {
         reader.contract(section)?;
     }
@@ -399,40 +380,25 @@ impl VenueReader<'_> {
         }
     }
 
-    fn instrument(&mut self, mut section: Section<'_, '_>) -> Result<()> {
-        let at = section.need("symbol", "\"BTCUSDT\"")?;
-        let symbol = at.name()?;
-        section.path = format!("instrument.{symbol}");
-        let source = section.source();
-        if let Some(first) = self.tables.insert(symbol, source.clone()) {
-            let what = format!("instrument {symbol} appears twice, first at {}", first.short());
-            return Err(at.error(what, "each symbol once"));
+    fn instruments(&mut self, top: &mut Section<'_, '_>) -> Result<()> {
+        let defaults = top.section("instrument_defaults")?;
+        let tables = top.sections("instrument")?;
+        if tables.is_empty() && !defaults.is_absent() {
+            let what =
+                "[instrument_defaults] applies only to [[instrument]] tables, and there is none";
+            return Err(defaults.error(what, "[[instrument]] with `symbols = [\"ABC\"]`"));
         }
-        let base = section.need("base", "\"BTC\"")?.noted(|item| item.name())?;
-        let quote_at = section.need("quote", "\"USDT\"")?;
-        let quote = quote_at.noted(|item| item.name())?;
-        if base == quote {
-            let what = format!("{quote} is the base and the quote of {symbol}");
-            return Err(quote_at.error(what, "two different assets"));
+        for table in &tables {
+            for (name, instrument) in instrument_table::read(table, &defaults)? {
+                let symbol = instrument.definition.symbol;
+                if let Some(first) = self.tables.insert(symbol, instrument.source.clone()) {
+                    let what =
+                        format!("instrument {symbol} appears twice, first at {}", first.short());
+                    return Err(name.error(what, "each symbol once"));
+                }
+                self.put(instrument);
+            }
         }
-        let mut definition = InstrumentDefinition::open(symbol, base, quote);
-        let status = section.take("status");
-        if let Some(item) = &status {
-            definition.status = item.noted(rules::status)?;
-        }
-        instrument_options(&mut section, &mut definition)?;
-        self_trade_prevention(&mut section, &mut definition)?;
-        filters(&mut section, &mut definition)?;
-        let trading = section.take("trading").map(|item| rules::trading(item.section()?));
-        let trading = trading.transpose()?;
-        let calendar = section.take("calendar").map(|item| rules::calendar(&item)).transpose()?;
-        let history_seed = history::seed(&mut section, &definition)?;
-        let prices = generated::read(&mut section, &definition)?;
-        section.finish()?;
-        // With a calendar, the calendar controls the status from then on.
-        let status_given = status.is_some() && calendar.is_none();
-        let plain = Instrument::new(definition, source);
-        self.put(Instrument { status_given, trading, calendar, history_seed, prices, ..plain });
         Ok(())
     }
 
@@ -482,16 +448,33 @@ impl VenueReader<'_> {
         let bnb_burn =
             section.take("bnb_burn").map(|it| it.noted(|item| item.flag())).transpose()?;
         self.venue.accounts.push(Account { name, trade_group, permissions, bnb_burn, source });
-        for (asset, item) in section.section("balances")?.entries() {
-            let id = TransferId::new(&format!("{OPENING}{name}/{asset}"));
-            let id = id.map_err(|error| item.error(error.to_string(), "a shorter name"))?;
-            let asset = self.asset(asset, &item)?;
-            self.put_deposit(id, name, asset, &item)?;
-        }
+        self.opening_balances(name, &section.section("balances")?)?;
         for key in section.sections("key")? {
             self.key(name, key)?;
         }
         section.finish()
+    }
+
+    fn opening_balances(&mut self, account: AccountName, balances: &Section<'_, '_>) -> Result<()> {
+        let entries = balances.entries();
+        for (name, item) in &entries {
+            let mut assets = Vec::new();
+            if *name == OTHER_BASE_ASSETS {
+                let spot = self.venue.instruments.iter().filter(|listed| listed.contract.is_none());
+                let bases = BTreeSet::from_iter(spot.map(|listed| listed.definition.base));
+                let is_named =
+                    |base: &AssetName| entries.iter().any(|(key, _)| *key == base.as_str());
+                assets.extend(bases.into_iter().filter(|base| !is_named(base)));
+            } else {
+                assets.push(self.asset(name, item)?);
+            }
+            for asset in assets {
+                let id = TransferId::new(&format!("{OPENING}{account}/{asset}"));
+                let id = id.map_err(|error| item.error(error.to_string(), "a shorter name"))?;
+                self.put_deposit(id, account, asset, item)?;
+            }
+        }
+        Ok(())
     }
 
     fn asset(&self, name: &str, at: &Item<'_, '_>) -> Result<AssetName> {
@@ -600,7 +583,7 @@ impl VenueReader<'_> {
         let permissions =
             section.value("permissions", default, shown, |item| item.bits(KEY_PERMISSIONS))?;
         let material = match kind {
-            KeyKind::Hmac => Material::Secret(self.secret(section)?),
+            KeyKind::Hmac => self.hmac_material(section)?,
             KeyKind::Ed25519 | KeyKind::Rsa => {
                 let item = section.need("public_key", "\"\"\"-----BEGIN PUBLIC KEY-----…\"\"\"")?;
                 let text = item.noted(|item| item.text(PUBLIC_KEY_ALLOWED))?;
@@ -611,6 +594,17 @@ impl VenueReader<'_> {
             }
         };
         Ok(KeySettings { kind, permissions: permissions as u8, material })
+    }
+
+    fn hmac_material(&self, section: &mut Section<'_, '_>) -> Result<Material> {
+        let flag = section.take("generate_secret");
+        if flag.map(|item| item.noted(|item| item.flag())).transpose()? != Some(true) {
+            return self.secret(section).map(Material::Secret);
+        }
+        match section.take("secret").or(section.take("secret_file")) {
+            Some(item) => Err(item.error("both a secret and `generate_secret`", "one of them")),
+            None => Ok(Material::GeneratedSecret),
+        }
     }
 
     fn secret(&self, section: &mut Section<'_, '_>) -> Result<Secret> {
@@ -629,7 +623,8 @@ impl VenueReader<'_> {
             }
             (None, None) => {
                 let what = "an HMAC key without its secret";
-                return Err(section.error(what, "secret = \"…\" or secret_file = \"…\""));
+                return Err(section
+                    .error(what, "secret = \"…\", secret_file = \"…\" or generate_secret = true"));
             }
         };
         item.note_secret();
@@ -650,6 +645,9 @@ impl VenueReader<'_> {
             let source = section.source();
             let rates = rates(&section, maker, taker)?;
             self.venue.fees.push(Fees { scope: FeeScope::Venue, name: Text::EMPTY, rates, source });
+        }
+        if let Some(item) = section.take("asset") {
+            self.venue.charges_in_quote = Some(item.noted(is_quote_asset)?);
         }
         for (symbol, item) in section.section("instrument")?.entries() {
             let name = Symbol::new(symbol).ok().filter(|name| self.may_name_symbol(name));
@@ -762,27 +760,4 @@ fn key_kind(item: &Item<'_, '_>) -> Result<KeyKind> {
     let lower = text.bytes().all(|byte| !byte.is_ascii_uppercase());
     let kind = KeyKind::parse(&text.to_uppercase()).filter(|_| lower);
     kind.ok_or_else(|| item.error(format!("`{}`: {text:?} is unknown", item.path), ALLOWED))
-}
-
-fn rates(
-    section: &Section<'_, '_>,
-    maker: Option<Item<'_, '_>>,
-    taker: Option<Item<'_, '_>>,
-) -> Result<Rates> {
-    let (Some(maker), Some(taker)) = (maker, taker) else {
-        let what = format!("[{}] needs both rates", section.path);
-        return Err(section.error(what, "maker = \"0.001\" and taker = \"0.001\""));
-    };
-    Ok(Rates { maker: rate(&maker)?, taker: rate(&taker)? })
-}
-
-fn rate(item: &Item<'_, '_>) -> Result<u32> {
-    let units = item.noted(|item| item.number(Kind::Decimal))?;
-    match u32::try_from(units) {
-        Ok(rate) if rate <= COMMISSION_RATE_MAX => Ok(rate),
-        _ => {
-            let what = format!("`{}`: more than a hundred percent", item.path);
-            Err(item.error(what, "a decimal from 0 to 1; 0.001 is a tenth of a percent"))
-        }
-    }
 }

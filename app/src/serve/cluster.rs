@@ -175,7 +175,7 @@ fn secrets_hash(start: &Startup<'_>, sealer: &Sealer) -> Result<u64> {
     let settings = start.config.venue.keys.iter().filter_map(|key| key.settings.as_ref());
     let secrets = settings.filter_map(|settings| match &settings.material {
         Material::Secret(secret) => Some(secret.as_bytes()),
-        Material::PublicKey(_) => None,
+        Material::PublicKey(_) | Material::GeneratedSecret => None,
     });
     let parts: Vec<&[u8]> = [&b"configured secrets"[..]].into_iter().chain(secrets).collect();
     sealer.digest(&parts).map(u64::from_le_bytes)
@@ -203,6 +203,12 @@ fn venue_hash(start: &Startup<'_>, sealer: &Sealer) -> Result<u64> {
             && add.kind == KeyKind::Hmac
         {
             add.material = Bytes::EMPTY;
+        }
+        // During a rolling upgrade, the hash must equal that of an older node with the same file.
+        if let Command::SetTradingCalendar(set) = &command
+            && let Some(older) = set.for_older_rules()
+        {
+            command = older.into();
         }
         let mut record = Vec::new();
         command.encode(&mut record);

@@ -80,6 +80,7 @@ const PARTS: [(Part, &[&str]); 4] = [
         Part::Node,
         &[
             "cluster.",
+            "data.private",
             "fanout.",
             "feed.",
             "itch.",

@@ -6,13 +6,13 @@ use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use bus::Slot;
 use cli_support::Signals;
 use node::seal::{Sealer, random_bytes};
 use node::venue::{self, VenueState};
 use node::{NodeHandle, RunningNode};
-use protocol::rules::{RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS};
+use protocol::rules::{RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS, RULES_STOCK_EXCHANGE};
 use protocol::{Command, Stamp};
 use tracing::{error, info, warn};
 
@@ -105,6 +105,9 @@ pub(super) fn applicable(
     if !records || rules < engine::RULES_VERSION {
         missing.retain(|it| !matches!(it, Command::SetRules(_) | Command::RecordConfiguration(_)));
     }
+    if rules < RULES_STOCK_EXCHANGE {
+        missing = missing.into_iter().map(for_older_rules).collect::<Result<_>>()?;
+    }
     if rules < RULES_BNB {
         missing
             .retain(|it| !matches!(it, Command::SetBnbBurn(_) | Command::SetSyntheticHistory(_)));
@@ -121,6 +124,20 @@ pub(super) fn applicable(
         });
     }
     Ok(missing)
+}
+
+/// Leaving out such a command would open a market at the wrong time, or charge the wrong asset.
+fn for_older_rules(command: Command) -> Result<Command> {
+    const ADVICE: &str =
+        "needs outcry 0.8 on every node: upgrade them before you change the configuration";
+    match command {
+        Command::SetTradingCalendar(set) => match set.for_older_rules() {
+            Some(older) => Ok(older.into()),
+            None => bail!("the calendar of {} {ADVICE}", set.symbol),
+        },
+        Command::SetCommissionAsset(_) => bail!("`fees.asset` {ADVICE}"),
+        other => Ok(other),
+    }
 }
 
 pub(super) fn set_deadline(changes: &mut [Command], now: Stamp) {

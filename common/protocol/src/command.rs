@@ -1,5 +1,7 @@
 //! Commands: the requests that the engine executes. They carry every input that `apply` uses.
 
+use crate::calendar::SetTradingCalendar;
+pub use crate::calendar::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry, SetCalendar};
 pub use crate::envelope::{Envelope, Origin};
 use crate::epoch::{Fence, Promote};
 use crate::fix_session::UpdateFixSession;
@@ -136,26 +138,6 @@ part! {
 pub const REFERENCE_BUCKETS_MAX: u32 = 600;
 pub const BUCKET_WIDTH_MS_MAX: u32 = 3_600_000;
 pub const VOLATILITY_AUCTION_S_MAX: u32 = 86_400;
-
-part! {
-    /// A scheduled status change: on these weekdays, at this second, the instrument enters this status.
-    pub struct CalendarEntry {
-        /// Bit 0 is Monday; 0 marks an unused entry.
-        pub weekdays: u8,
-        /// Seconds since midnight, UTC.
-        pub second: u32,
-        pub status: InstrumentStatus,
-    }
-}
-
-pub const CALENDAR_ENTRIES_MAX: usize = 16;
-
-impl CalendarEntry {
-    pub const NONE: CalendarEntry =
-        CalendarEntry { weekdays: 0, second: 0, status: InstrumentStatus::Trading };
-}
-
-pub type Calendar = [CalendarEntry; CALENDAR_ENTRIES_MAX];
 
 record! { 0x0101, length 42,
     /// The first command of every log.
@@ -311,16 +293,6 @@ record! { 0x011b, length 127,
         pub envelope: Envelope,
         pub symbol: Symbol,
         pub rules: TradingRules,
-    }
-}
-
-record! { 0x011c, length 159,
-    /// Replaces the instrument's calendar of scheduled status changes.
-    pub struct SetCalendar {
-        pub envelope: Envelope,
-        pub symbol: Symbol,
-        /// Unused entries come last.
-        pub entries: Calendar,
     }
 }
 
@@ -583,6 +555,15 @@ record! { 0x0144, length 47,
     }
 }
 
+record! { 0x0147, length 31,
+    /// Chooses the asset in which spot commission is charged.
+    pub struct SetCommissionAsset {
+        pub envelope: Envelope,
+        /// Both sides pay in the quote asset. Otherwise each pays in the asset that it receives.
+        pub is_quote: bool,
+    }
+}
+
 record_sum! {
     /// One command. Rare, large kinds are boxed so that the common ones stay small to move.
     pub enum Command: CommandRecord, schemas COMMAND_SCHEMA {
@@ -657,6 +638,8 @@ record_sum! {
         SetSourcePosition,
         Fence,
         Promote,
+        SetTradingCalendar in boxed,
+        SetCommissionAsset,
     }
 }
 
@@ -700,7 +683,7 @@ envelope_accessors! {
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
     DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition
-    Fence Promote;
+    Fence Promote SetTradingCalendar SetCommissionAsset;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
 }
 

@@ -1,6 +1,7 @@
 //! Events: the engine's output, named in the past tense. They carry all that views need, so no view has to
 //! reimplement a rule or keep a counter. docs/internals/rules.md lists the events of each command in order.
 
+use crate::calendar::TradingCalendarSet;
 use crate::command::*;
 use crate::epoch::{Fenced, Promoted};
 use crate::fix_session::FixSessionUpdated;
@@ -568,6 +569,12 @@ record! { 0x0292, length 8,
     }
 }
 
+record! { 0x0269, length 1,
+    pub struct CommissionAssetSet {
+        pub is_quote: bool,
+    }
+}
+
 record_sum! {
     /// One event. Rare, large kinds are boxed.
     pub enum Event: EventRecord, schemas EVENT_SCHEMA {
@@ -653,6 +660,8 @@ record_sum! {
         SourcePositionSet,
         Fenced,
         Promoted,
+        TradingCalendarSet in boxed,
+        CommissionAssetSet,
     }
 }
 

@@ -10,6 +10,7 @@ extern crate alloc;
 
 #[macro_use]
 pub mod record;
+pub mod calendar;
 pub mod command;
 mod command_class;
 pub mod date;
@@ -25,6 +26,7 @@ pub mod ids;
 pub mod instrument;
 pub mod layout;
 pub mod mirror;
+pub mod names;
 pub mod number;
 pub mod plain;
 pub mod price_model;

@@ -55,6 +55,10 @@ pub const RULES_JOINT_PRICES: u32 = 16;
 /// From this version on, the levels of a generated book vary in size (docs/internals/rules-venue.md §36).
 pub const RULES_VARIED_SIZES: u32 = 17;
 
+/// From this version on, a calendar can have a time zone and closures, an auction includes the synthetic book, and
+/// commission can be charged in the quote asset (docs/internals/rules-venue.md §37).
+pub const RULES_STOCK_EXCHANGE: u32 = 18;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

@@ -1,11 +1,13 @@
 //! Calculation of an auction's clearing price (docs/internals/rules.md §11), as a pure function of the orders.
 
+use crate::matching::book::crosses;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
-use protocol::{Amount, Price, Side};
+use protocol::synthetic::SyntheticBook;
+use protocol::{Amount, Price, Quantity, Side, notional};
 
 /// The buying and selling interest in an auction, including hidden iceberg quantity.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Interest {
     /// Σ remaining by limit price, best (highest) first.
     pub(crate) bids: Vec<(Price, Amount)>,
@@ -44,7 +46,62 @@ impl Clearing {
     }
 }
 
+/// The result of an auction in which a synthetic book takes part.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct AuctionResult {
+    pub(crate) clearing: Option<Clearing>,
+    /// The quantities that the bids and the asks of that book execute.
+    pub(crate) from_book: [Amount; 2],
+}
+
+/// The levels of a synthetic book that take part in an auction, from best to worst.
+pub(crate) fn auction_levels(
+    book: &SyntheticBook,
+    side: Side,
+) -> impl Iterator<Item = (Price, Quantity)> + use<> {
+    book.levels(side).filter(|(price, quantity)| !notional(*price, *quantity).is_zero())
+}
+
 impl Interest {
+    /// Clears the orders together with a synthetic book, which may be empty.
+    pub(crate) fn result_with(&self, book: &SyntheticBook) -> AuctionResult {
+        let mut all = self.clone();
+        for (side, levels) in [(Side::Buy, &mut all.bids), (Side::Sell, &mut all.asks)] {
+            for (price, quantity) in auction_levels(book, side) {
+                // `candidates` accepts several entries with one price.
+                let behind = levels.partition_point(|(limit, _)| crosses(side, *limit, price));
+                levels.insert(behind, (price, quantity.into()));
+            }
+        }
+        let clearing = all.clearing();
+        let from_book = [Side::Buy, Side::Sell].map(|side| {
+            clearing.map_or(Amount::ZERO, |clearing| self.executed_by_book(book, side, clearing))
+        });
+        AuctionResult { clearing, from_book }
+    }
+
+    /// A synthetic level executes after all orders whose limit is at least as good as its price.
+    fn executed_by_book(&self, book: &SyntheticBook, side: Side, clearing: Clearing) -> Amount {
+        let mut executed = Amount::ZERO;
+        for (price, quantity) in auction_levels(book, side) {
+            let left = clearing.quantity() - self.quantity_at(side, price) - executed;
+            executed += left.clamp(Amount::ZERO, quantity.into());
+        }
+        executed
+    }
+
+    /// The quantity of one side's orders that would trade at this price.
+    fn quantity_at(&self, side: Side, price: Price) -> Amount {
+        let sum = |limits: &[(Price, Amount)]| -> Amount {
+            let reached = limits.iter().filter(|(limit, _)| crosses(side, *limit, price));
+            reached.map(|(_, quantity)| *quantity).sum()
+        };
+        match side {
+            Side::Buy => sum(&self.bids) + sum(&self.market_bids),
+            Side::Sell => sum(&self.asks) + self.market_asks,
+        }
+    }
+
     /// Picks the price with the largest executable quantity. Ties go to the smallest surplus, then towards the
     /// side of the surplus, then to the price nearest the last price. Returns `None` if nothing would execute.
     pub(crate) fn clearing(&mut self) -> Option<Clearing> {

@@ -7,14 +7,16 @@ use crate::matching::collection::Collection;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::reference::{Buckets, PriceLimits};
 use crate::mirror::mirrored::MirroredMarket;
+use crate::order_manager::extra::Extra;
 use crate::order_manager::ledger::Row;
-use crate::order_manager::orders::{Extra, Orders};
+use crate::order_manager::orders::Orders;
 use crate::order_manager::rules::Rules;
 use crate::order_manager::stops::Stops;
 use crate::order_manager::trailing::TrailingStops;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
-use protocol::command::{Calendar, TradingRules};
+use protocol::calendar::TradingCalendar;
+use protocol::command::TradingRules;
 use protocol::event::{BookChanged, SyntheticHistorySet};
 use protocol::price_model::PriceModelSet;
 use protocol::*;
@@ -63,7 +65,7 @@ pub(crate) struct Market {
     pub(crate) contract: Option<Box<Contract>>,
     pub(crate) trading_rules: TradingRules,
     pub(crate) buckets: Buckets,
-    pub(crate) calendar: Option<Box<Calendar>>,
+    pub(crate) calendar: Option<Box<TradingCalendar>>,
     /// Kept for the read models. No rule depends on it.
     pub(crate) history: Option<Box<SyntheticHistorySet>>,
     pub(crate) price_model: Option<Box<PriceModelSet>>,

@@ -5,17 +5,16 @@
 //!
 //! | files | purpose |
 //! |---|---|
-//! | `matcher`, `plan`, `prevent`, `settle`, `discount` | matching, dry runs, self-trade prevention, settlement, fees |
-//! | `phases`, `collection`, `auction`, `calendar` | trading phases, call auctions, the trading calendar |
+//! | `matcher`, `plan`, `prevent`, `settle`, `discount`, `quote_commission` | matching, dry runs, self-trade prevention, settlement, fees |
+//! | `phases`, `collection`, `auction` | trading phases and call auctions |
 //! | `market`, `average`, `reference` | the state of one instrument; average price, reference price, price bands |
 //! | `book`, `ladder`, `slab`, `order_index` | the order book, its price levels, the storage of open orders |
 //! | `bare` | the order book without accounts or checks, for benchmarks |
 
-mod auction;
+pub(crate) mod auction;
 pub(crate) mod average;
 pub(crate) mod bare;
 pub(crate) mod book;
-mod calendar;
 mod collection;
 mod discount;
 mod ladder;
@@ -25,6 +24,7 @@ pub(crate) mod order_index;
 mod phases;
 pub(crate) mod plan;
 mod prevent;
+pub(crate) mod quote_commission;
 pub(crate) mod reference;
 mod settle;
 pub(crate) mod slab;

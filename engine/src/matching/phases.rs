@@ -3,9 +3,8 @@
 
 use crate::engine::{CheckResult, Engine};
 use crate::event_buffer::EventBuffer;
-use crate::matching::auction::{Clearing, Interest};
+use crate::matching::auction::{AuctionResult, Clearing, Interest};
 use crate::matching::book::Level;
-use crate::matching::calendar::status_due;
 use crate::matching::collection::{Collection, PublishedLevel, no_indication};
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
@@ -84,7 +83,8 @@ impl Market {
         totals
     }
 
-    fn interest(&self, orders: &Orders) -> Interest {
+    /// The interest of the orders, without a synthetic book.
+    pub(crate) fn interest(&self, orders: &Orders) -> Interest {
         let mut interest = Interest {
             bids: self.totals(orders, Side::Buy),
             asks: self.totals(orders, Side::Sell),
@@ -243,7 +243,7 @@ impl Engine {
             let status = market.rules.status;
             let due = match (&market.calendar, before) {
                 _ if market.is_delisted => None,
-                (Some(calendar), before) if before != Stamp(0) => status_due(calendar, before, now),
+                (Some(calendar), before) if before != Stamp(0) => calendar.status_due(before, now),
                 _ => None,
             };
             if let Some(due) = due.filter(|due| *due != status) {
@@ -262,27 +262,30 @@ impl Engine {
 
     /// Publishes the auction's indicative result and levels, if they have changed.
     fn refresh(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
+        let Some(collection) = &self.venue.market_mut(instrument).collection else { return };
+        let is_stale = collection.is_stale;
+        // A synthetic book moves without any order, so its auction is never up to date.
+        let synthetic = self.synthetic_book_in_auction(instrument);
+        if !is_stale && synthetic.is_none() {
+            return;
+        }
         let orders = &self.orders;
         let market = self.venue.market_mut(instrument);
-        let Some(mut collection) = market.collection.take_if(|collection| collection.is_stale)
-        else {
-            return;
-        };
-        // `interest` includes the collected market orders, so the collection must be put back first.
-        market.collection = Some(collection);
-        let mut interest = market.interest(orders);
-        let clearing = interest.clearing();
+        let interest = market.interest(orders);
+        let AuctionResult { clearing, from_book } =
+            interest.result_with(&synthetic.unwrap_or_default());
         let indication = indication_of(market, clearing);
         let executed = clearing.map_or(Amount::ZERO, |clearing| clearing.quantity());
+        let [bought, sold] = from_book.map(|from_book| executed - from_book);
         // A market sell accepts any price, so it has priority over every level.
         let market_asks = [(Price(u64::MAX), interest.market_asks)];
         let price = clearing.map_or(Price::ZERO, |clearing| clearing.price);
         let mut market_bids = interest.market_bids;
         market_bids.retain(|(upper, _)| *upper >= price);
         market_bids.sort_unstable_by_key(|(upper, _)| Reverse(*upper));
-        let bids = market.left_over(orders, Side::Buy, &interest.bids, &market_bids, executed);
-        let asks = market.left_over(orders, Side::Sell, &interest.asks, &market_asks, executed);
-        collection = market.collection.take().expect("it was put back above");
+        let bids = market.left_over(orders, Side::Buy, &interest.bids, &market_bids, bought);
+        let asks = market.left_over(orders, Side::Sell, &interest.asks, &market_asks, sold);
+        let mut collection = market.collection.take().expect("an instrument that collects");
         if collection.indication != indication {
             collection.indication = indication;
             out.emit(indication);
@@ -291,18 +294,30 @@ impl Engine {
         market.emit_levels(Side::Sell, &collection.asks, &asks, out);
         (collection.bids, collection.asks, collection.is_stale) = (bids, asks, false);
         market.collection = Some(collection);
+        if synthetic.is_some() {
+            self.publish_synthetic_book(instrument, out);
+        }
     }
 
     /// Executes the collected orders at one price. Continuous trading or the close follows.
     fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
-        let market = self.venue.market_mut(instrument);
-        let clearing = market.interest(&self.orders).clearing();
+        let synthetic = self.synthetic_book_in_auction(instrument);
+        let interest = self.venue.market_mut(instrument).interest(&self.orders);
+        let mut clearing = interest.result_with(&synthetic.unwrap_or_default()).clearing;
+        let mut makers = Vec::new();
+        if let Some((book, Clearing { price, .. })) = synthetic.zip(clearing)
+            && !self.place_synthetic_levels(instrument, &book, price, &mut makers, out)
+        {
+            // The mirror lacks the funds for some levels, so they take no part.
+            clearing = self.venue.market_mut(instrument).interest(&self.orders).clearing();
+        }
         let price = clearing.map_or(Price::ZERO, |at| at.price);
         let quantity = clearing.map_or(Amount::ZERO, |at| at.quantity());
         out.emit(AuctionUncrossed { instrument, price, quantity });
         if let Some(clearing) = clearing {
             self.execute_at(instrument, clearing, out);
         }
+        self.cancel_synthetic_makers(instrument, &makers, out);
         let market = self.venue.market_mut(instrument);
         let collection = market.collection.as_ref().expect("an instrument that collects");
         let unfilled: Vec<OrderIndex> =
@@ -321,6 +336,9 @@ impl Engine {
         let is_crossed = market.book.is_crossed();
         assert!(!is_crossed, "an auction leaves the book of {instrument} crossed");
         self.venue.collecting.remove(&instrument);
+        if synthetic.is_some() {
+            self.publish_synthetic_book(instrument, out);
+        }
     }
 
     /// Matches buyers with sellers, market orders first, until the quantity is executed.

@@ -4,18 +4,19 @@ use crate::engine::Engine;
 use crate::event_buffer::EventBuffer;
 use crate::matching::discount::{Commission, Unsettled};
 use crate::matching::order_index::OrderIndex;
-use crate::matching::slab::Order;
+use crate::matching::slab::{Order, share};
 use crate::order_manager::ledger::{Leg, Payment, Row};
 use crate::order_manager::table::NONE;
 use protocol::event::*;
 use protocol::*;
 
-/// One side of a trade: the order, its hold before the trade, and the commission that is deducted from what
-/// it receives.
+/// One side of a trade.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Party {
     pub(crate) index: OrderIndex,
+    /// The order's hold before the trade.
     pub(crate) held: Amount,
+    /// The commission that is deducted from what the order receives.
     pub(crate) commission: Amount,
 }
 
@@ -31,7 +32,7 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> Commission {
         let trade = unsettled.trade;
-        let Order { id: order, account, instrument, side, .. } = *self.orders.get(index);
+        let Order { id: order, account, instrument, side, extra, .. } = *self.orders.get(index);
         let market = self.venue.market(instrument).expect("the order's instrument exists");
         let rates = self.venue.rates_of(account, market);
         let rate = if is_maker { rates.maker } else { rates.taker };
@@ -39,11 +40,12 @@ impl Engine {
             Side::Buy => (trade.quantity.into(), market.base),
             Side::Sell => (trade.quote, market.quote),
         };
-        let in_bnb = match self.venue.accounts[account.0 as usize].burns_bnb {
-            true => self.charge_in_bnb(index, rate, unsettled),
-            false => None,
+        let unusual = if extra != NONE || self.venue.accounts[account.0 as usize].burns_bnb {
+            self.charge_otherwise(index, rate, unsettled)
+        } else {
+            None
         };
-        let commission = in_bnb.unwrap_or_else(|| Commission {
+        let commission = unusual.unwrap_or_else(|| Commission {
             amount: share(received, rate),
             asset,
             paid_from: None,
@@ -68,6 +70,24 @@ impl Engine {
         };
         out.emit(event);
         commission
+    }
+
+    /// Charges a commission in the quote asset or in BNB. Returns `None` if neither rule applies.
+    #[inline(never)]
+    fn charge_otherwise(
+        &mut self,
+        index: OrderIndex,
+        rate: u32,
+        unsettled: Unsettled<'_>,
+    ) -> Option<Commission> {
+        if let Some(commission) = self.charge_in_quote(index, rate, unsettled.trade) {
+            return Some(commission);
+        }
+        let account = self.orders.get(index).account;
+        if !self.venue.accounts[account.0 as usize].burns_bnb || self.venue.charges_in_quote {
+            return None;
+        }
+        self.charge_in_bnb(index, rate, unsettled)
     }
 
     /// Settles a trade (§5.3): moves both payments and the commissions, and adjusts the orders' holds to their
@@ -106,9 +126,11 @@ impl Engine {
         };
         self.ledger.settle(&quote_leg);
         self.ledger.settle(&base_leg);
-        for (Party { index, held, .. }, payment) in [(buyer, from_buyer), (seller, from_seller)] {
-            if self.orders.get(index).extra != NONE && payment.is_held {
-                self.update_hold(index, held - payment.amount);
+        for (party, payment) in [(buyer, from_buyer), (seller, from_seller)] {
+            if self.orders.get(party.index).extra != NONE && payment.is_held {
+                // Not `party.held`, because a commission in the quote asset may have been paid from the hold.
+                let held = self.orders.held(party.index);
+                self.update_hold(party.index, held - payment.amount);
             }
         }
     }
@@ -157,14 +179,5 @@ impl Engine {
                 self.emit_balance(row, out);
             }
         }
-    }
-}
-
-/// Returns `floor(amount × rate)`. The rate is in units of 10^-8.
-fn share(amount: Amount, rate: u32) -> Amount {
-    let product = amount.0.unsigned_abs() * u128::from(rate);
-    match u64::try_from(product) {
-        Ok(product) => Amount(i128::from(product / SCALE)),
-        Err(_) => Amount((product / u128::from(SCALE)) as i128),
     }
 }

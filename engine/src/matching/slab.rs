@@ -101,6 +101,25 @@ pub(crate) fn cost(side: Side, price: Price, quantity: Quantity) -> Amount {
     notional(core::hint::select_unpredictable(side == Side::Buy, price, Price(SCALE)), quantity)
 }
 
+/// Returns a cost with the commission that an order adds to it, if the order has reserved a rate.
+#[inline(always)]
+pub(crate) fn with_commission(cost: Amount, reserved_rate: Option<u32>) -> Amount {
+    match reserved_rate {
+        None => cost,
+        Some(rate) => cost + share(cost, rate),
+    }
+}
+
+/// Returns `floor(amount × rate)`. The rate is in units of 10^-8.
+#[inline]
+pub(crate) fn share(amount: Amount, rate: u32) -> Amount {
+    let product = amount.0.unsigned_abs() * u128::from(rate);
+    match u64::try_from(product) {
+        Ok(product) => Amount(i128::from(product / SCALE)),
+        Err(_) => Amount((product / u128::from(SCALE)) as i128),
+    }
+}
+
 const EMPTY_ORDER: Order = Order {
     extra: crate::order_manager::table::NONE,
     id: OrderId::NONE,

@@ -2,8 +2,9 @@
 //!
 //! Start with `commands`. `levels` applies book updates, `trades` repeats the source's trades, and `orders`
 //! has the operations on one order that both use. `mirrored` is the state; `load` reads it from a snapshot.
-//! A source without a book has a `synthetic` one, which `play` moves.
+//! A source without a book has a `synthetic` one, which `play` moves, and which takes part in an `auction`.
 
+mod auction;
 mod commands;
 mod levels;
 mod load;

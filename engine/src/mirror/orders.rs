@@ -5,7 +5,7 @@ use super::commands::{MIRRORED_TERMS, MirrorUpdater};
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase, cost};
 use crate::mirror::mirrored::SourceKey;
-use crate::order_manager::orders::Extra;
+use crate::order_manager::extra::Extra;
 use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};

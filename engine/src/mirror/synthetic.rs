@@ -14,7 +14,7 @@ use crate::matching::plan::{Remaining, Taker, reaches};
 use crate::matching::slab::Order;
 use crate::order_manager::filters::has_value;
 use alloc::vec::Vec;
-use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_VARIED_SIZES};
+use protocol::rules::{RULES_NO_TOUCH_FILLS, RULES_STOCK_EXCHANGE, RULES_VARIED_SIZES};
 use protocol::synthetic::*;
 use protocol::*;
 
@@ -99,35 +99,65 @@ impl Engine {
             mirror.engine.expire(taker.index, CloseReason::NoLiquidity, mirror.out);
             false
         };
+        self.cancel_synthetic_makers(instrument, &makers, out);
+        self.publish_synthetic_book(instrument, out);
+        is_open
+    }
+
+    /// Cancels what is left of the orders that were placed for synthetic levels.
+    pub(crate) fn cancel_synthetic_makers(
+        &mut self,
+        instrument: InstrumentId,
+        makers: &[OrderId],
+        out: &mut EventBuffer,
+    ) {
+        let mut mirror = MirrorUpdater { engine: self, instrument, out };
         for order in makers {
-            if let Some(index) = mirror.engine.orders.find(order) {
+            if let Some(index) = mirror.engine.orders.find(*order) {
                 mirror.reduce(index, mirror.engine.orders.get(index).remaining.0);
             }
         }
-        mirror.publish_synthetic_book();
-        is_open
+    }
+
+    pub(crate) fn publish_synthetic_book(
+        &mut self,
+        instrument: InstrumentId,
+        out: &mut EventBuffer,
+    ) {
+        MirrorUpdater { engine: self, instrument, out }.publish_synthetic_book();
+    }
+
+    /// The synthetic book that takes part in the instrument's auction, if there are both.
+    pub(crate) fn synthetic_book_in_auction(
+        &self,
+        instrument: InstrumentId,
+    ) -> Option<SyntheticBook> {
+        let market = self.venue.market(instrument)?;
+        let takes_part = self.rules >= RULES_STOCK_EXCHANGE
+            && market.is_collecting()
+            && market.synthetic().is_some();
+        takes_part.then(|| self.current_synthetic_book(market))
+    }
+
+    /// Computes the synthetic book at the source's last price, without what local orders took.
+    fn current_synthetic_book(&self, market: &Market) -> SyntheticBook {
+        let Some(state) = market.synthetic() else { return SyntheticBook::default() };
+        let mut shape = state.shape;
+        if self.rules < RULES_NO_TOUCH_FILLS {
+            shape = shape.with_room_for_all_levels();
+        }
+        let (tick, lot) = (market.rules.price.unit(), market.rules.lots.unit());
+        let mut book = shape.around((state.price, state.taker), tick, lot);
+        if self.rules >= RULES_VARIED_SIZES && market.price_model.is_some() {
+            book = book.with_varied_sizes();
+        }
+        SyntheticBook { hidden: state.impact.map(|it| it.taken), ..book }
     }
 }
 
 impl MirrorUpdater<'_> {
     pub(super) fn synthetic_mut(&mut self) -> &mut SyntheticState {
         self.mirror_mut().synthetic.as_mut().expect("the book is synthetic")
-    }
-
-    /// Computes the synthetic book at the source's last price, without what local orders took.
-    fn current_synthetic_book(&self) -> SyntheticBook {
-        let market = self.market();
-        let Some(state) = market.synthetic() else { return SyntheticBook::default() };
-        let mut shape = state.shape;
-        if self.engine.rules < RULES_NO_TOUCH_FILLS {
-            shape = shape.with_room_for_all_levels();
-        }
-        let (tick, lot) = (market.rules.price.unit(), market.rules.lots.unit());
-        let mut book = shape.around((state.price, state.taker), tick, lot);
-        if self.engine.rules >= RULES_VARIED_SIZES && market.price_model.is_some() {
-            book = book.with_varied_sizes();
-        }
-        SyntheticBook { hidden: state.impact.map(|it| it.taken), ..book }
     }
 
     /// Turns the levels that the taker needs into orders. Returns false if the mirror cannot place one.
@@ -199,16 +229,30 @@ impl MirrorUpdater<'_> {
         if self.engine.rules >= RULES_NO_TOUCH_FILLS && self.market().synthetic()?.price == limit {
             return None;
         }
-        let (price, shown) = self.current_synthetic_book().levels(side.opposite()).next()?;
+        let book = self.engine.current_synthetic_book(self.market());
+        let (price, shown) = book.levels(side.opposite()).next()?;
         crosses(side, limit, price).then_some((index, shown))
     }
 
     /// Updates the book that orders meet. Levels that still cross a local order are left out.
     pub(super) fn refresh_synthetic_book(&mut self) -> SyntheticBook {
         let market = self.market();
-        let mut book = self.current_synthetic_book();
+        let mut book = self.engine.current_synthetic_book(market);
+        let mut best_prices = [Side::Buy, Side::Sell].map(|side| market.book.best(side));
+        if self.engine.synthetic_book_in_auction(self.instrument).is_some() {
+            // The public depth of an auction is what its uncross would leave.
+            let result = market.interest(&self.engine.orders).result_with(&book);
+            for (hidden, executed) in book.hidden.iter_mut().zip(result.from_book) {
+                hidden.0 = hidden.0.saturating_add(u64::try_from(executed.0).unwrap_or(u64::MAX));
+            }
+            best_prices = [Side::Buy, Side::Sell]
+                .map(|side| Some(market.published_levels(side)?.first()?.price));
+        }
         for &side in Side::ALL {
-            let crossed = book.levels(side).take_while(|it| market.book.is_reached_by(side, it.0));
+            let best_opposite = best_prices[side.opposite() as usize];
+            let crossed = book.levels(side).take_while(|(price, _)| {
+                best_opposite.is_some_and(|best| crosses(side, *price, best))
+            });
             let hidden = &mut book.hidden[side as usize].0;
             *hidden = crossed.fold(*hidden, |sum, level| sum.saturating_add(level.1.0));
         }

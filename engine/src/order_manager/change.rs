@@ -5,7 +5,7 @@ use crate::event_buffer::EventBuffer;
 use crate::matching::book::Level;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker};
-use crate::matching::slab::{Order, Phase, cost};
+use crate::matching::slab::{Order, Phase, cost, with_commission};
 use crate::order_manager::cancel::OrderKey;
 use crate::order_manager::closed_client_ids::ClientIdKey;
 use crate::order_manager::draft::Draft;
@@ -416,7 +416,8 @@ impl Engine {
         (price, quantity, total): (Price, Quantity, Quantity),
         takes: bool,
     ) -> Result<Replacement, RejectReason> {
-        let needed = cost(order.side, price, quantity);
+        let reserved_rate = self.orders.reserved_rate(order);
+        let needed = with_commission(cost(order.side, price, quantity), reserved_rate);
         let more = needed - held;
         let free = self.ledger.entry(order.paying).balance.free;
         require(free >= more, RejectReason::InsufficientBalance)?;

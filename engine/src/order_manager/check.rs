@@ -4,7 +4,7 @@ use crate::engine::{CheckResult, Engine, RULES_VALUE, require};
 use crate::matching::market::Market;
 use crate::matching::plan::{FittedQuantity, Remaining};
 use crate::matching::reference::{is_outside, times};
-use crate::matching::slab::cost;
+use crate::matching::slab::{cost, with_commission};
 use crate::order_manager::closed_client_ids::ClientIdKey;
 use crate::order_manager::draft::Draft;
 use crate::order_manager::filters::{BEYOND_GRIDS, check_lots, exceeds, has_value};
@@ -76,6 +76,7 @@ impl Engine {
         owner: Option<u32>,
         market: &Market,
     ) -> CheckResult {
+        draft.reserved_rate = self.rate_to_reserve(draft.request, market);
         if is_usual(draft, market) {
             return self.check_usual_request(draft, owner, market);
         }
@@ -266,9 +267,10 @@ impl Engine {
     #[inline(always)]
     pub(crate) fn need_of(&self, draft: &Draft<'_>) -> Amount {
         let OrderRequest { kind, side, quantity, .. } = *draft.request;
-        match kind.is_limit() || kind == OrderKind::Market || side == Side::Sell {
-            true => cost(side, draft.price, quantity),
-            false => Amount::ZERO,
+        if kind.is_limit() || kind == OrderKind::Market || side == Side::Sell {
+            with_commission(cost(side, draft.price, quantity), draft.reserved_rate)
+        } else {
+            Amount::ZERO
         }
     }
 
@@ -288,7 +290,7 @@ impl Engine {
         let free = row.map_or(Amount::ZERO, |row| self.ledger.entry(row).balance.free);
         assert!(free >= Amount::ZERO, "an account owes");
         if new.kind == OrderKind::Market && !market.rules.status.is_auction() {
-            let fitted = self.check_market_funds(new, market, free)?;
+            let fitted = self.check_market_funds(new, draft.reserved_rate, market, free)?;
             return Ok((Amount::ZERO, fitted));
         }
         let needed = self.need_of(draft);
@@ -301,6 +303,7 @@ impl Engine {
     fn check_market_funds(
         &self,
         new: &OrderRequest,
+        reserved_rate: Option<u32>,
         market: &Market,
         free: Amount,
     ) -> Result<FittedQuantity, RejectReason> {
@@ -315,10 +318,12 @@ impl Engine {
                 require(free >= quantity, RejectReason::InsufficientBalance)
             }
             (QuantityUnit::Base, Side::Buy) => {
-                require(free >= plan().pays, RejectReason::InsufficientBalance)
+                let pays = with_commission(plan().pays, reserved_rate);
+                require(free >= pays, RejectReason::InsufficientBalance)
             }
             (QuantityUnit::Quote, side) if self.rules >= RULES_VALUE => {
-                let affords = side == Side::Sell || free >= quantity;
+                let affords =
+                    side == Side::Sell || free >= with_commission(quantity, reserved_rate);
                 require(affords, RejectReason::InsufficientBalance)?;
                 let (fitted, sold) = self.fit(new, market)?;
                 let has = side == Side::Buy || free >= sold;

@@ -85,6 +85,7 @@ impl Engine {
             is_paid: kind.pays() && is_pending(at),
             is_pending: is_pending(at),
             is_listed: true,
+            reserved_rate: self.rate_to_reserve(&order.request, market),
             ..Draft::new(&order.request, order.terms)
         };
         Ok(orders.iter().enumerate().map(draft).collect())
@@ -412,8 +413,12 @@ impl Engine {
             .iter()
             .zip(&requests)
             .map(|(index, request)| {
-                let terms = self.orders.extra(*index).expect("of a list").terms;
-                Draft { is_paid: list.kind.pays(), ..Draft::new(request, terms) }
+                let extra = self.orders.extra(*index).expect("of a list");
+                Draft {
+                    is_paid: list.kind.pays(),
+                    reserved_rate: extra.reserved_rate,
+                    ..Draft::new(request, extra.terms)
+                }
             })
             .collect();
         if let Err((at, reason)) = self.check_activation(&list, &mut drafts) {

@@ -20,6 +20,8 @@ pub(crate) struct Draft<'a> {
     pub(crate) is_listed: bool,
     /// It has order options (iceberg, trailing stop or peg).
     pub(crate) has_options: bool,
+    /// The commission rate that its funds must cover, if it buys and pays commission in the quote asset.
+    pub(crate) reserved_rate: Option<u32>,
 }
 
 impl<'a> Draft<'a> {
@@ -33,6 +35,7 @@ impl<'a> Draft<'a> {
             is_pending: false,
             is_listed: false,
             has_options: terms != OrderTerms::NONE,
+            reserved_rate: None,
         }
     }
 

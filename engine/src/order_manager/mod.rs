@@ -21,6 +21,7 @@ pub(crate) mod closed_client_ids;
 pub(crate) mod contingency;
 pub(crate) mod divisor;
 pub(crate) mod draft;
+pub(crate) mod extra;
 pub(crate) mod filters;
 mod hold;
 pub(crate) mod ledger;

@@ -2,19 +2,19 @@
 //! id and by owner.
 
 use crate::matching::order_index::OrderIndex;
-use crate::matching::slab::{Order, Phase, Slab, cost};
+use crate::matching::slab::{Order, Phase, Slab, cost, with_commission};
 use crate::order_manager::chains::{Chains, Links};
+use crate::order_manager::extra::Extra;
 use crate::order_manager::ledger::Row;
 use crate::order_manager::risk::DailyVolume;
 use crate::order_manager::table::{NONE, Table, mix};
 use crate::prefetch::prefetch;
 use alloc::vec::Vec;
 use core::ops::Range;
-use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};
-use protocol::futures::ContractTerms;
+use protocol::command::{ClientOrderId, OrderRequest};
 use protocol::{
-    AccountId, Amount, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus, PegPrice, Price,
-    Quantity, QuantityUnit, Side, Stamp, StpMode, TimeInForce,
+    AccountId, Amount, InstrumentId, OrderId, OrderKind, OrderStatus, Price, Quantity,
+    QuantityUnit, Side, Stamp, StpMode, TimeInForce,
 };
 
 /// The cold part of an open order. Takes two cache lines; a fill changes only the first.
@@ -67,62 +67,6 @@ impl OrderCold {
     /// Returns the executed plus the prevented quantity.
     pub(crate) fn consumed(&self) -> Quantity {
         Quantity(self.executed.0 + self.prevented.0)
-    }
-}
-
-/// Fields that few orders need: order options, a list, a hold that is not the standard one, or the terms of
-/// an order on a contract.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Extra {
-    pub(crate) terms: OrderTerms,
-    /// `NONE` if it belongs to no list, or is being closed along with its list.
-    pub(crate) list: OrderListId,
-    /// The price in the request; 0 if there was none. The effective price is in `Order`.
-    pub(crate) requested_price: Price,
-    /// The visible part of a resting iceberg; otherwise the remaining quantity.
-    pub(crate) shown: Quantity,
-    /// The order's current hold.
-    pub(crate) held: Amount,
-    /// It is a market order that has a hold to pay from.
-    pub(crate) is_funded: bool,
-    /// The time at which it started trailing; 0 if it has not.
-    pub(crate) trailing: Stamp,
-    /// Set for every order on a contract. Such an order holds nothing.
-    pub(crate) contract: Option<ContractTerms>,
-    /// The notional with which an order on a contract counts in its position's margin.
-    pub(crate) counted: Amount,
-}
-
-impl Extra {
-    pub(crate) fn new(terms: OrderTerms, list: OrderListId, requested_price: Price) -> Extra {
-        let (shown, held) = (Quantity::ZERO, Amount::ZERO);
-        Extra {
-            terms,
-            list,
-            requested_price,
-            shown,
-            held,
-            is_funded: false,
-            trailing: Stamp(0),
-            contract: None,
-            counted: Amount::ZERO,
-        }
-    }
-
-    #[inline]
-    pub(crate) fn of_contract(terms: ContractTerms) -> Extra {
-        Extra {
-            contract: Some(terms),
-            ..Extra::new(OrderTerms::NONE, OrderListId::NONE, Price::ZERO)
-        }
-    }
-
-    pub(crate) fn is_iceberg(&self) -> bool {
-        !self.terms.iceberg.is_zero()
-    }
-
-    pub(crate) fn is_pegged(&self) -> bool {
-        self.terms.peg != PegPrice::None
     }
 }
 
@@ -527,9 +471,17 @@ impl Orders {
     /// Returns the hold that an order needs for its remaining quantity, ignoring its list.
     pub(crate) fn need(&self, index: OrderIndex) -> Amount {
         let order = self.get(index);
-        match self.holds(index) {
-            true => cost(order.side, order.price, order.remaining),
-            false => Amount::ZERO,
+        if !self.holds(index) {
+            return Amount::ZERO;
+        }
+        with_commission(cost(order.side, order.price, order.remaining), self.reserved_rate(order))
+    }
+
+    #[inline(always)]
+    pub(crate) fn reserved_rate(&self, order: &Order) -> Option<u32> {
+        match order.extra {
+            NONE => None,
+            at => self.extras[at as usize].reserved_rate,
         }
     }
 

@@ -6,10 +6,11 @@ use crate::matching::book::Level;
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker};
-use crate::matching::slab::{Order, Phase};
+use crate::matching::slab::{Order, Phase, with_commission};
 use crate::order_manager::check::{CheckedOrder, is_usual};
 use crate::order_manager::draft::Draft;
-use crate::order_manager::orders::{Extra, Owner};
+use crate::order_manager::extra::Extra;
+use crate::order_manager::orders::Owner;
 use crate::order_manager::table::NONE;
 use protocol::command::*;
 use protocol::event::*;
@@ -28,6 +29,7 @@ impl Engine {
     pub(crate) fn new_order(&mut self, new: &NewOrder, out: &mut EventBuffer) -> CheckResult {
         let draft = Draft::new(&new.request, OrderTerms::NONE);
         if !new.dry_run
+            && !self.venue.charges_in_quote
             && let Some(market) = self.venue.market(new.request.instrument)
             && is_usual(&draft, market)
         {
@@ -120,6 +122,10 @@ impl Engine {
         self.last_order = self.last_order.next();
         let order = self.last_order;
         let index = self.orders.insert(order, owner, checked.client_id_hash, request);
+        if draft.reserved_rate.is_some() {
+            let extra = Extra::of_draft(draft, OrderListId::NONE);
+            self.orders.add_extra(index, Extra { held: checked.hold, ..extra });
+        }
         self.venue.accounts[request.account.0 as usize].count(request.kind, OrderTerms::NONE, 1);
         let market = self.venue.market_mut(request.instrument);
         out.emit(OrderAccepted { order, execution: market.next_execution(), request: *request });
@@ -168,7 +174,9 @@ impl Engine {
         if !draft.has_options && list == OrderListId::NONE {
             let market = self.venue.market_mut(request.instrument);
             if request.kind == OrderKind::Market && market.is_collecting() {
-                self.accept_collected(index, draft.price);
+                self.accept_collected(index, draft);
+            } else if draft.reserved_rate.is_some() {
+                self.orders.add_extra(index, Extra::of_draft(draft, list));
             }
             out.emit(OrderAccepted { order, execution, request: *request });
         } else {
@@ -189,10 +197,10 @@ impl Engine {
 
     /// Gives a market order in an auction its upper price, from which its hold is computed.
     #[cold]
-    fn accept_collected(&mut self, index: OrderIndex, upper: Price) {
-        let extra = Extra::new(OrderTerms::NONE, OrderListId::NONE, Price::ZERO);
+    fn accept_collected(&mut self, index: OrderIndex, draft: &Draft<'_>) {
+        let extra = Extra::of_draft(draft, OrderListId::NONE);
         self.orders.add_extra(index, Extra { is_funded: true, ..extra });
-        self.orders.slab.get_mut(index).price = upper;
+        self.orders.slab.get_mut(index).price = draft.price;
     }
 
     #[cold]
@@ -203,7 +211,7 @@ impl Engine {
         list: OrderListId,
         event: &mut OrderAcceptedWithTerms,
     ) {
-        self.orders.add_extra(index, Extra::new(draft.terms, list, draft.request.price));
+        self.orders.add_extra(index, Extra::of_draft(draft, list));
         let order = self.orders.slab.get_mut(index);
         order.price = draft.price;
         if draft.is_pending {
@@ -345,7 +353,8 @@ impl Engine {
         if side == Side::Buy && !kind.is_limit() {
             let plan = self.plan(&self.orders.request(index), unfilled);
             let row = self.orders.owned(self.orders.get(index).owner).quote;
-            if plan.pays > self.ledger.entry(row).balance.free {
+            let reserved_rate = self.orders.reserved_rate(self.orders.get(index));
+            if with_commission(plan.pays, reserved_rate) > self.ledger.entry(row).balance.free {
                 let (status, reason) = (OrderStatus::Rejected, CloseReason::InsufficientBalance);
                 let held = self.orders.held(index);
                 self.close(index, held, status, reason, ClientOrderId::EMPTY, out);
@@ -369,7 +378,8 @@ impl Engine {
         };
         out.emit(OrderPegged { order: id, account, instrument, price });
         let request = OrderRequest { quantity: remaining, ..self.orders.request(index) };
-        let draft = Draft { price, ..Draft::new(&request, extra.terms) };
+        let reserved_rate = extra.reserved_rate;
+        let draft = Draft { price, reserved_rate, ..Draft::new(&request, extra.terms) };
         if let Err(reason) = self.check_late(&draft, true) {
             self.reject(index, reason, out);
             return false;

@@ -6,12 +6,14 @@ use crate::gateways::GatewaySlot;
 use crate::matching::average::MinuteSum;
 use crate::matching::market::{Counters, Rates};
 use crate::matching::order_index::OrderIndex;
+use crate::matching::quote_commission::ReservedRateState;
 use crate::matching::reference::Bucket;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::closed_client_ids::{ClosedNameState, ClosedNamesState};
+use crate::order_manager::extra::Extra;
 use crate::order_manager::ledger::Balance;
 use crate::order_manager::lists::OrderList;
-use crate::order_manager::orders::{Extra, Owner};
+use crate::order_manager::orders::Owner;
 use crate::order_manager::risk::{DailyVolume, day_of};
 use crate::state::snapshot::*;
 use crate::venue::key_changes::{KeysChangedState, KeysSeenState};
@@ -19,6 +21,7 @@ use crate::venue::reference_data::Account;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use protocol::calendar::{TradingCalendar, TradingCalendarSet};
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::event::{
     AssetDefined, BalanceChanged, BnbBurnSet, CalendarSet, ConfigurationRecorded,
@@ -78,6 +81,7 @@ impl Engine {
         let mut engine = Engine::of_header(&header)?;
         let (mut orders, mut extras) = (DeferredRecords::default(), BTreeMap::new());
         let (mut times, mut terms) = (DeferredRecords::default(), DeferredRecords::default());
+        let mut reserved_rates = DeferredRecords::default();
         for view in records {
             let view = view?;
             if view.is::<OrderState>() {
@@ -92,6 +96,8 @@ impl Engine {
                 times.note(&view);
             } else if view.is::<futures::ContractTermsSet>() {
                 terms.note(&view);
+            } else if view.is::<ReservedRateState>() {
+                reserved_rates.note(&view);
             } else if engine.load_record(&view)?.is_none() {
                 return Err(LoadError::Inconsistent { offset: view.offset });
             }
@@ -104,6 +110,11 @@ impl Engine {
         terms.in_batches(bytes, |batch| {
             batch.iter().try_for_each(|(offset, set)| {
                 engine.load_contract_terms(set).ok_or(LoadError::Inconsistent { offset: *offset })
+            })
+        })?;
+        reserved_rates.in_batches(bytes, |batch| {
+            batch.iter().try_for_each(|(offset, state)| {
+                engine.load_reserved_rate(state).ok_or(LoadError::Inconsistent { offset: *offset })
             })
         })?;
         times.in_batches(bytes, |batch| engine.load_times(batch))?;
@@ -245,12 +256,13 @@ impl Engine {
             known
         } else if view.is::<CalendarSet>() {
             let CalendarSet { instrument, entries } = view.decode()?;
-            let known = knows(self, instrument);
-            if known {
-                self.venue.market_mut(instrument).calendar = Some(Box::new(entries));
-                self.venue.scheduled.insert(instrument);
-            }
-            known
+            self.load_calendar(instrument, TradingCalendar::weekly_in_utc(entries))
+        } else if view.is::<TradingCalendarSet>() {
+            let TradingCalendarSet { instrument, calendar } = view.decode()?;
+            self.load_calendar(instrument, calendar)
+        } else if view.is::<event::CommissionAssetSet>() {
+            self.venue.charges_in_quote = view.decode::<event::CommissionAssetSet>()?.is_quote;
+            true
         } else if view.is::<BucketState>() {
             let BucketState { instrument, open, count, sum } = view.decode()?;
             let known = knows(self, instrument);
@@ -330,6 +342,16 @@ impl Engine {
             known
         };
         Ok(known.then_some(()))
+    }
+
+    /// Returns false if the calendar or its instrument is impossible.
+    fn load_calendar(&mut self, instrument: InstrumentId, calendar: TradingCalendar) -> bool {
+        if self.venue.market(instrument).is_none() || !calendar.is_valid() {
+            return false;
+        }
+        self.venue.market_mut(instrument).calendar = Some(Box::new(calendar));
+        self.venue.scheduled.insert(instrument);
+        true
     }
 
     fn load_instrument(&mut self, state: &InstrumentState) -> Option<()> {

@@ -5,6 +5,7 @@ use crate::gateways::GatewaySlot;
 use crate::matching::average::MinuteSum;
 use crate::matching::market::{Counters, Market};
 use crate::matching::order_index::OrderIndex;
+use crate::matching::quote_commission::ReservedRateState;
 use crate::matching::reference::Bucket;
 use crate::matching::slab::Phase;
 use crate::order_manager::ledger::{Balance, Entry};
@@ -106,6 +107,9 @@ impl Engine {
         for (_, id) in venue.accounts.iter().zip(0u32..).filter(|(account, _)| account.is_killed) {
             encode(&KillSwitchSet { account: AccountId(id), engaged: true }, out);
         }
+        if venue.charges_in_quote {
+            encode(&event::CommissionAssetSet { is_quote: true }, out);
+        }
         venue.transfers.values().for_each(|transfer| encode(transfer, out));
         venue.key_changes.by_account.values().for_each(|change| encode(change, out));
         venue.configuration.values().for_each(|item| encode(item, out));
@@ -202,6 +206,9 @@ impl Engine {
             extreme: extreme.unwrap_or_default(),
         };
         encode(&state, out);
+        if let Some(rate) = extra.reserved_rate {
+            encode(&ReservedRateState { order: order.id, rate }, out);
+        }
         if let Some(terms) = extra.contract {
             let (account, instrument) = (order.account, order.instrument);
             encode(&futures::ContractTermsSet { order: order.id, account, instrument, terms }, out);
@@ -279,8 +286,15 @@ fn save_regulation(market: &Market, out: &mut Vec<u8>) {
     if market.trading_rules != TradingRules::default() {
         encode(&TradingRulesSet { instrument, rules: market.trading_rules }, out);
     }
-    if let Some(entries) = market.calendar.as_deref().copied() {
-        encode(&CalendarSet { instrument, entries }, out);
+    match market.calendar.as_deref() {
+        // The state of an older log must keep its bytes.
+        Some(calendar) if calendar.is_weekly_in_utc() => {
+            encode(&CalendarSet { instrument, entries: calendar.entries }, out);
+        }
+        Some(calendar) => {
+            encode(&calendar::TradingCalendarSet { instrument, calendar: *calendar }, out);
+        }
+        None => {}
     }
     for Bucket { open, count, sum } in market.buckets.buckets.iter().copied() {
         let sum = Amount(i128::try_from(sum).unwrap_or(i128::MAX));

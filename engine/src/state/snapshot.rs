@@ -3,7 +3,7 @@
 //! A snapshot consists of records in this order: header, promotions, fence, gateway slots, assets, instruments (each with its
 //! per-minute totals, trading rules, calendar, buckets, synthetic history, price model, delisting and auction), accounts
 //! (each with its choice to pay in BNB), mirrors, keys, rate limits,
-//! risk limits, kill switches, transfers, key changes, the recorded configuration, FIX connections,
+//! risk limits, kill switches, the commission asset, transfers, key changes, the recorded configuration, FIX connections,
 //! balances, futures (contracts, accounts with their positions, algo orders), today's traded
 //! quantities, open order lists, order extras, reserved client order ids (if a window is set), open orders
 //! (each instrument's bids and asks from best to worst and oldest first, then waiting orders by id, then
@@ -12,6 +12,7 @@
 use crate::engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
 use crate::fix_connections::FixConnectionState;
 use crate::futures::records::*;
+use crate::matching::quote_commission::ReservedRateState;
 use crate::mirror::mirrored::{
     FillableVolumeState, MirrorState, SourceEntryState, StagedChangeState, SyntheticState,
 };
@@ -358,6 +359,9 @@ impl Engine {
         RecordLayout::of::<mirror::SourcePositionSet>(),
         RecordLayout::of::<epoch::Promoted>(),
         RecordLayout::of::<epoch::Fenced>(),
+        RecordLayout::of::<calendar::TradingCalendarSet>(),
+        RecordLayout::of::<event::CommissionAssetSet>(),
+        RecordLayout::of::<ReservedRateState>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -374,6 +378,7 @@ impl Engine {
         const RULES_11_KINDS: usize = 44;
         const RULES_12_KINDS: usize = 45;
         const RULES_13_KINDS: usize = 46;
+        const RULES_15_KINDS: usize = 48;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
@@ -387,6 +392,7 @@ impl Engine {
             rules::RULES_SOURCE_POSITION | rules::RULES_NO_TOUCH_FILLS => {
                 schemas()[RULES_13_KINDS - 1]
             }
+            rules::RULES_EPOCHS..rules::RULES_STOCK_EXCHANGE => schemas()[RULES_15_KINDS - 1],
             _ => Engine::STATE_SCHEMA,
         }
     }

@@ -169,6 +169,7 @@ impl Engine {
             .chain(risk)
             .chain(closed.into_iter().flatten())
             .chain(operations.into_iter().flatten())
+            .chain(venue.charges_in_quote.then_some(1))
             .chain((connections.len() > 0).then(|| connections.hash()))
             .chain(Some(self.futures.algos_accepted).filter(|count| *count > 0))
             .chain(self.futures.due.iter().take(TRIGGERED_MAX).map(|algo| algo.0))

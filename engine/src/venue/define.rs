@@ -438,6 +438,9 @@ impl Engine {
         let venue = &self.venue;
         let Rates { maker, taker } = venue.rates;
         out.emit(FeesSet { scope: FeeScope::Venue, instrument, account, maker, taker });
+        if venue.charges_in_quote {
+            out.emit(CommissionAssetSet { is_quote: true });
+        }
         for market in &venue.markets {
             if let Some(Rates { maker, taker }) = market.rates {
                 let scope = FeeScope::Instrument;

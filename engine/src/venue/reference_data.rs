@@ -89,6 +89,8 @@ pub(crate) struct Venue {
     /// The values of the configuration file when it was last applied, by item.
     pub(crate) configuration: Registry<u64, ConfigurationRecorded>,
     pub(crate) rates: Rates,
+    /// Spot commission is charged in the quote asset, not in the asset that an order receives.
+    pub(crate) charges_in_quote: bool,
     pub(crate) rate_limits: Registry<(RateLimitKind, RateLimitInterval, u32), RateLimitSet>,
     pub(crate) limits: VenueLimits,
     pub(crate) risk: RiskTable,
@@ -125,6 +127,7 @@ impl Default for Venue {
             key_changes: KeyChanges::default(),
             configuration: Registry::default(),
             rates: Rates::default(),
+            charges_in_quote: false,
             rate_limits: Registry::default(),
             limits: VenueLimits::default(),
             risk: RiskTable::default(),

@@ -1,9 +1,10 @@
 //! Commands that set trading rules, calendars, risk limits and kill switches (docs/internals/rules.md §2, 11 and 13).
 
-use crate::engine::{CheckResult, Engine};
+use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
 use crate::venue::reference_data::ACCOUNTS_MAX;
 use alloc::boxed::Box;
+use protocol::calendar::{SetTradingCalendar, TradingCalendar, TradingCalendarSet};
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AVERAGE_MINUTES_MAX, Symbol};
@@ -11,8 +12,6 @@ use protocol::*;
 
 /// The limit for multipliers and bands, in units of 10^-8: far above any real rule, and far below overflow.
 const MULTIPLE_MAX: u64 = (1 << 32) * SCALE;
-const DAY_S: u32 = 86_400;
-const EVERY_DAY: u8 = 0b111_1111;
 
 fn is_valid_limits(limits: &RiskLimits) -> bool {
     let amounts = [limits.order_notional_max, limits.day_quantity_max];
@@ -36,17 +35,6 @@ fn is_valid_rules(rules: &TradingRules) -> bool {
         && rules.volatility_minutes <= AVERAGE_MINUTES_MAX
         && rules.volatility_auction_s <= VOLATILITY_AUCTION_S_MAX
         && (rules.volatility_band == 0 || rules.volatility_auction_s != 0)
-}
-
-fn is_valid_calendar(entries: &Calendar) -> bool {
-    let used = entries.iter().take_while(|entry| entry.weekdays != 0).count();
-    let (used, unused) = entries.split_at(used);
-    let is_valid = |entry: &CalendarEntry| {
-        entry.weekdays <= EVERY_DAY
-            && entry.second < DAY_S
-            && entry.status != InstrumentStatus::VolatilityAuction
-    };
-    used.iter().all(is_valid) && unused.iter().all(|entry| *entry == CalendarEntry::NONE)
 }
 
 impl Engine {
@@ -124,26 +112,56 @@ impl Engine {
     }
 
     pub(crate) fn set_calendar(&mut self, set: &SetCalendar, out: &mut EventBuffer) -> CheckResult {
-        let instrument = self.spot_instrument_of(&set.symbol)?;
-        let entries = set.entries;
-        if !is_valid_calendar(&entries) {
-            return Err(RejectReason::InvalidDefinition);
+        let calendar = TradingCalendar::weekly_in_utc(set.entries);
+        let instrument = self.replace_calendar(&set.symbol, &calendar)?;
+        out.emit(CalendarSet { instrument, entries: set.entries });
+        Ok(())
+    }
+
+    pub(crate) fn set_trading_calendar(
+        &mut self,
+        set: &SetTradingCalendar,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        require(self.rules >= rules::RULES_STOCK_EXCHANGE, RejectReason::UnknownRules)?;
+        let instrument = self.replace_calendar(&set.symbol, &set.calendar)?;
+        out.emit(TradingCalendarSet { instrument, calendar: set.calendar });
+        // The first tick of a log applies no calendar, so a change before it would be missed.
+        if self.last_tick == Stamp(0) {
+            self.last_tick = self.now;
         }
-        let none = [CalendarEntry::NONE; CALENDAR_ENTRIES_MAX];
+        let Some(status) = set.calendar.status_at(self.now) else { return Ok(()) };
         let market = self.venue.market_mut(instrument);
-        if market.calendar.as_deref().unwrap_or(&none) == &entries {
-            return Err(RejectReason::NoChange);
+        // A volatility auction is a part of the trading hours, and ends by itself.
+        let current = match market.rules.status {
+            InstrumentStatus::VolatilityAuction => InstrumentStatus::Trading,
+            other => other,
+        };
+        if set.enters_phase && status != current && !market.is_delisted {
+            self.change_phase(instrument, status, out);
         }
-        if entries == none {
+        Ok(())
+    }
+
+    fn replace_calendar(
+        &mut self,
+        symbol: &Symbol,
+        calendar: &TradingCalendar,
+    ) -> Result<InstrumentId, RejectReason> {
+        let instrument = self.spot_instrument_of(symbol)?;
+        require(calendar.is_valid(), RejectReason::InvalidDefinition)?;
+        let market = self.venue.market_mut(instrument);
+        let current = market.calendar.as_deref().unwrap_or(&TradingCalendar::NONE);
+        require(current != calendar, RejectReason::NoChange)?;
+        if *calendar == TradingCalendar::NONE {
             market.calendar = None;
             let removed = self.venue.scheduled.remove(&instrument);
             assert!(removed, "nobody looked at the calendar of {instrument}");
         } else {
-            market.calendar = Some(Box::new(entries));
+            market.calendar = Some(Box::new(*calendar));
             self.venue.scheduled.insert(instrument);
         }
-        out.emit(CalendarSet { instrument, entries });
-        Ok(())
+        Ok(instrument)
     }
 
     pub(super) fn instrument_of(&self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
@@ -175,8 +193,12 @@ impl Engine {
             if market.trading_rules != TradingRules::default() {
                 out.emit(TradingRulesSet { instrument, rules: market.trading_rules });
             }
-            if let Some(entries) = market.calendar.as_deref().copied() {
-                out.emit(CalendarSet { instrument, entries });
+            match market.calendar.as_deref() {
+                Some(calendar) if calendar.is_weekly_in_utc() => {
+                    out.emit(CalendarSet { instrument, entries: calendar.entries });
+                }
+                Some(calendar) => out.emit(TradingCalendarSet { instrument, calendar: *calendar }),
+                None => {}
             }
             if let Some(collection) = &market.collection {
                 out.emit(collection.indication);

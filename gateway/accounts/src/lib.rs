@@ -172,6 +172,7 @@ struct Fees {
     accounts: FxHashMap<AccountId, Rates>,
     /// The accounts that pay their commission in BNB.
     bnb_burn: BTreeSet<AccountId>,
+    charges_in_quote: bool,
 }
 
 impl Fees {
@@ -363,6 +364,11 @@ impl Accounts {
         self.fees.bnb_burn.contains(&account)
     }
 
+    /// Whether spot commission is charged in the quote asset, which excludes paying it in BNB.
+    pub fn charges_in_quote(&self) -> bool {
+        self.fees.charges_in_quote
+    }
+
     /// Applies one event.
     #[inline]
     pub fn apply(&mut self, event: &Event, stamp: Stamp) {
@@ -449,6 +455,7 @@ impl Accounts {
                     false => self.fees.bnb_burn.remove(&event.account),
                 };
             }
+            Event::CommissionAssetSet(event) => self.fees.charges_in_quote = event.is_quote,
             Event::VenueLimitsSet(event) => self.limits = event.limits,
             _ => _ = self.apply_futures(event, stamp),
         }

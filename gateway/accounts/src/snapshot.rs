@@ -5,8 +5,8 @@
 use history_files::{FrozenLists, Row, RowList, SavedFiles, SavedLists};
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX};
 use protocol::event::{
-    AccountDefined, BalanceChanged, BnbBurnSet, FeesSet, KeyAdded, MatchPrevented, OrderAmended,
-    VenueLimitsSet,
+    AccountDefined, BalanceChanged, BnbBurnSet, CommissionAssetSet, FeesSet, KeyAdded,
+    MatchPrevented, OrderAmended, VenueLimitsSet,
 };
 use protocol::futures::{
     AlgoActivated, ContractDefined, ContractOptionsSet, ContractPricesSet, PositionModeSet,
@@ -178,6 +178,9 @@ impl Accounts {
         for &account in &self.fees.bnb_burn {
             writer.write(&BnbBurnSet { account, is_enabled: true });
         }
+        if self.fees.charges_in_quote {
+            writer.write(&CommissionAssetSet { is_quote: true });
+        }
         for contract in self.contracts.iter() {
             writer.write(&contract.defined);
             writer.write(&mark_event(contract.defined.instrument, contract.mark));
@@ -225,6 +228,7 @@ impl Accounts {
         Ok(match view.kind {
             VenueLimitsSet::KIND => self.apply_saved(view.decode::<VenueLimitsSet>()?),
             FeesSet::KIND => self.apply_saved(view.decode::<FeesSet>()?),
+            CommissionAssetSet::KIND => self.apply_saved(view.decode::<CommissionAssetSet>()?),
             BnbBurnSet::KIND => self.apply_saved(view.decode::<BnbBurnSet>()?),
             AccountDefined::KIND => self.apply_saved(view.decode::<AccountDefined>()?),
             KeyAdded::KIND => self.apply_saved(view.decode::<KeyAdded>()?),

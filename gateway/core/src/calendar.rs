@@ -1,12 +1,22 @@
 //! The text format of trading calendars: `mon-fri`, `09:30:00`, `OPENING_AUCTION`. The configuration and the
 //! admin API share it.
 
-use protocol::InstrumentStatus;
+use jiff::Timestamp;
+use jiff::tz::{Offset, TimeZone};
+use protocol::calendar::{CLOSURES_MAX, Closure, TradingCalendar, UtcOffset, ZoneName};
 use protocol::command::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry};
+use protocol::{InstrumentStatus, SECOND_NS, Stamp, date};
 
 pub const DAYS_ALLOWED: &str =
     "days of mon, tue, wed, thu, fri, sat, sun: \"mon-fri\", \"sat,sun\"";
 pub const TIME_ALLOWED: &str = "a time of day in UTC from 00:00:00 to 23:59:59";
+pub const LOCAL_TIME_ALLOWED: &str = "a time of day from 00:00:00 to 23:59:59";
+pub const DATE_ALLOWED: &str = "a date such as \"2027-12-24\"";
+pub const ZONE_ALLOWED: &str = "an IANA time zone such as \"America/New_York\"";
+
+/// A calendar has its zone's offsets from 2010 on. The date is fixed, so that every start computes the same calendar.
+const OFFSETS_FROM: Timestamp = Timestamp::constant(1_262_304_000, 0);
+const DAY_S: u64 = 86_400;
 
 const DAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 /// This many consecutive days or more are shown as a range.
@@ -84,9 +94,109 @@ pub fn calendar_of(entries: &[CalendarEntry]) -> Option<Calendar> {
     Some(calendar)
 }
 
-/// Returns the entries that are in use.
-pub fn entries(calendar: &Calendar) -> impl Iterator<Item = &CalendarEntry> {
-    calendar.iter().take_while(|entry| entry.weekdays != 0)
+/// Parses `2027-12-24` as days since 1970.
+pub fn parse_date(text: &str) -> Option<u16> {
+    let mut parts = text.split('-').map(|part| part.parse().ok());
+    let day = date::days((parts.next()??, parts.next()??, parts.next()??))?;
+    if day == 0 || parts.next().is_some() {
+        return None;
+    }
+    u16::try_from(day).ok()
+}
+
+/// Gives a calendar a time zone, with as many of its offsets as fit: those until 2065 for daylight saving time.
+pub fn set_zone(calendar: &mut TradingCalendar, name: &str) -> Result<(), String> {
+    let unknown = || {
+        let names = jiff::tz::db().available().map(|known| known.to_string());
+        let distance_of = |known: &String| {
+            let city = known.rsplit('/').next().unwrap_or_default();
+            let distance =
+                |text: &str| strsim::levenshtein(&text.to_lowercase(), &name.to_lowercase());
+            distance(known).min(distance(city))
+        };
+        match names.min_by_key(distance_of) {
+            Some(nearest) => format!("{name:?} is no time zone; the nearest is {nearest:?}"),
+            None => format!("{name:?} is no time zone"),
+        }
+    };
+    let zone = TimeZone::get(name).ok().filter(|zone| !zone.is_unknown()).ok_or_else(unknown)?;
+    if zone.iana_name() == Some("UTC") {
+        return Ok(());
+    }
+    let minutes = |offset: Offset| (offset.seconds() / 60) as i16;
+    calendar.zone = ZoneName::new(zone.iana_name().unwrap_or(name)).map_err(|_| unknown())?;
+    calendar.offsets[0].minutes = minutes(zone.to_offset(OFFSETS_FROM));
+    for (offset, change) in calendar.offsets[1..].iter_mut().zip(zone.following(OFFSETS_FROM)) {
+        let Ok(from) = u32::try_from(change.timestamp().as_second()) else { break };
+        *offset = UtcOffset { from, minutes: minutes(change.offset()) };
+    }
+    Ok(())
+}
+
+/// Gives a calendar its holidays and early closes. Its entries must be set.
+pub fn set_closures(
+    calendar: &mut TradingCalendar,
+    mut closures: Vec<Closure>,
+) -> Result<(), String> {
+    closures.sort_by_key(|closure| closure.day);
+    if let Some(pair) = closures.windows(2).find(|pair| pair[0].day == pair[1].day) {
+        return Err(format!("{} is listed twice: remove one", date::day_text(pair[0].day.into())));
+    }
+    for closure in closures.iter().filter(|closure| closure.second != 0) {
+        check_early_close(calendar, closure)?;
+    }
+    let too_many = format!(
+        "{} holidays and early closes are more than {CLOSURES_MAX}: remove past ones",
+        closures.len()
+    );
+    calendar.closures.get_mut(..closures.len()).ok_or(too_many)?.copy_from_slice(&closures);
+    Ok(())
+}
+
+fn check_early_close(calendar: &TradingCalendar, closure: &Closure) -> Result<(), String> {
+    let day = date::day_text(closure.day.into());
+    let entries = calendar.entries_on(closure.day.into());
+    let closes = entries.filter(|entry| entry.status == InstrumentStatus::Closed);
+    match closes.map(|entry| entry.second).max() {
+        Some(usual) if closure.second < usual => Ok(()),
+        Some(usual) => Err(format!(
+            "the early close of {day} is not before the usual one at {}: correct its time",
+            time_text(usual)
+        )),
+        None => Err(format!(
+            "{day} has an early close, but its weekday has no CLOSED entry: correct the date"
+        )),
+    }
+}
+
+/// Whether an instrument with this status takes the current status of its new calendar. It keeps one that an operator
+/// has set. A calendar that never opens only schedules halts, so its past entries do not count.
+pub fn enters_phase(
+    status: InstrumentStatus,
+    old: &TradingCalendar,
+    new: &TradingCalendar,
+) -> bool {
+    let is_open = matches!(status, InstrumentStatus::Trading | InstrumentStatus::VolatilityAuction);
+    new.has_status(InstrumentStatus::Trading) && (is_open || old.has_status(status))
+}
+
+/// When continuous trading next begins, as in `Mon 2027-01-04 09:30 America/New_York, in 3 d 1 h`.
+pub fn opening_text(calendar: &TradingCalendar, now: Stamp) -> Option<String> {
+    let opening = calendar.next_change(now, |status| status == InstrumentStatus::Trading)?.at;
+    let offset_s = i64::from(calendar.offset_minutes_at(opening)) * 60;
+    let local = (opening.0 / SECOND_NS).saturating_add_signed(offset_s);
+    // 1970 began on a Thursday.
+    let weekday = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"][(local / DAY_S % 7) as usize];
+    let day = date::day_text(local / DAY_S);
+    let time = time_text((local % DAY_S) as u32);
+    let time = time.strip_suffix(":00").unwrap_or(&time);
+    let zone = if calendar.zone.is_empty() { "UTC" } else { calendar.zone.as_str() };
+    let wait = match opening.0.saturating_sub(now.0).div_ceil(60 * SECOND_NS) {
+        minutes @ ..60 => format!("{minutes} min"),
+        minutes @ ..1_440 => format!("{} h {} min", minutes / 60, minutes % 60),
+        minutes => format!("{} d {} h", minutes / 1_440, minutes / 60 % 24),
+    };
+    Some(format!("{weekday} {day} {time} {zone}, in {wait}"))
 }
 
 #[cfg(test)]
@@ -123,6 +233,73 @@ mod tests {
         }
         for text in ["", "9:30", "24:00:00", "09:60", "09:30:60", "+9:30", "09:30:00:00", "0930"] {
             assert_eq!(parse_time(text), None, "{text}");
+        }
+    }
+
+    fn weekdays_in(zone: &str) -> TradingCalendar {
+        let entry = |time, status| CalendarEntry {
+            weekdays: parse_days("mon-fri").unwrap(),
+            second: parse_time(time).unwrap(),
+            status,
+        };
+        let entries =
+            [entry("09:30", InstrumentStatus::Trading), entry("16:00", InstrumentStatus::Closed)];
+        let mut calendar = TradingCalendar::weekly_in_utc(calendar_of(&entries).unwrap());
+        set_zone(&mut calendar, zone).unwrap();
+        calendar
+    }
+
+    #[test]
+    fn every_zone_opens_when_its_own_clock_shows_the_time() {
+        let mut zones = 0;
+        for name in jiff::tz::db().available().filter(|name| name.as_str() != "Factory") {
+            let calendar = weekdays_in(name.as_str());
+            assert!(calendar.is_valid(), "{name}");
+            let zone = TimeZone::get(name.as_str()).unwrap();
+            // Days of all seasons from 2024 to 2050.
+            for day in (19_723..29_220).step_by(143) {
+                let now = Stamp(day * DAY_S * SECOND_NS);
+                let opening =
+                    calendar.next_change(now, |status| status == InstrumentStatus::Trading);
+                let opening = Timestamp::from_nanosecond(opening.unwrap().at.0.into()).unwrap();
+                assert_eq!(
+                    zone.to_datetime(opening).time(),
+                    jiff::civil::time(9, 30, 0, 0),
+                    "{name}"
+                );
+            }
+            zones += 1;
+        }
+        assert!(zones > 400, "{zones} zones");
+    }
+
+    #[test]
+    fn the_opening_is_shown_in_local_time_and_skips_a_holiday() {
+        let mut calendar = weekdays_in("america/new_york");
+        let holiday = parse_date("2027-01-01").unwrap();
+        set_closures(&mut calendar, vec![Closure { day: holiday, second: 0 }]).unwrap();
+        let noon = Stamp((u64::from(holiday) * DAY_S + 12 * 3_600) * SECOND_NS);
+        let text = opening_text(&calendar, noon).unwrap();
+        assert_eq!(text, "Mon 2027-01-04 09:30 America/New_York, in 3 d 2 h");
+    }
+
+    #[test]
+    fn wrong_zones_and_closures_are_named() {
+        let mut calendar = weekdays_in("UTC");
+        assert!(calendar.is_weekly_in_utc());
+        assert!(set_zone(&mut calendar, "New York").unwrap_err().contains("America/New_York"));
+        let closure = |day, time| Closure {
+            day: parse_date(day).unwrap(),
+            second: parse_time(time).unwrap(),
+        };
+        for (closures, expected) in [
+            (vec![closure("2027-11-26", "17:00")], "not before the usual one at 16:00:00"),
+            (vec![closure("2027-11-27", "13:00")], "no CLOSED entry"),
+            (vec![closure("2027-11-26", "13:00"), closure("2027-11-26", "00:00")], "twice"),
+            (Vec::from_iter((1..200).map(|day| Closure { day, second: 0 })), "more than 192"),
+        ] {
+            let error = set_closures(&mut calendar, closures).unwrap_err();
+            assert!(error.contains(expected), "{error}");
         }
     }
 

@@ -20,7 +20,8 @@ use std::io::IoSlice;
 use protocol::rules::{
     RULES_BNB, RULES_EPOCHS, RULES_FIX, RULES_FUTURES, RULES_JOINT_PRICES, RULES_LEADER_SLOT,
     RULES_NO_TOUCH_FILLS, RULES_OPERATIONS, RULES_PRICE_MODELS, RULES_RECORDED_VOLUME,
-    RULES_SOURCE_POSITION, RULES_STRICT_FUTURES, RULES_SYNTHETIC_BOOK, RULES_VARIED_SIZES,
+    RULES_SOURCE_POSITION, RULES_STOCK_EXCHANGE, RULES_STRICT_FUTURES, RULES_SYNTHETIC_BOOK,
+    RULES_VARIED_SIZES,
 };
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
 use ring::hmac;
@@ -34,7 +35,7 @@ const FORMAT: u32 = 1;
 /// The schemas of commands and events in a hello, each with the first version of the rules that needs them. An
 /// older build accepts only those that it knows, so a node sends the oldest that describe its log. Once the log
 /// has newer records, older builds must be kept out.
-const SCHEMAS: [(u32, [u64; 2]); 15] = [
+const SCHEMAS: [(u32, [u64; 2]); 16] = [
     (0, [0x0bad_f552_d55f_e77d, 0x0a68_6262_cd8b_14d6]),
     (RULES_OPERATIONS, [0x9e8a_2189_a386_f149, 0x3a40_fd0f_9462_b527]),
     (RULES_BNB, [0x3772_c95c_2a61_0cbd, 0x8e0a_8b9e_3501_d6c8]),
@@ -48,9 +49,10 @@ const SCHEMAS: [(u32, [u64; 2]); 15] = [
     (RULES_PRICE_MODELS, [0x60d0_1e5e_e2d9_1ca8, 0x7a78_4fc8_24cf_02ac]),
     (RULES_SOURCE_POSITION, [0x1200_dd60_a521_c202, 0xce30_891f_2090_a6cc]),
     (RULES_NO_TOUCH_FILLS, [!0x1200_dd60_a521_c202, 0xce30_891f_2090_a6cc]),
-    (RULES_EPOCHS, [COMMAND_SCHEMA, EVENT_SCHEMA]),
-    (RULES_JOINT_PRICES, [!COMMAND_SCHEMA, EVENT_SCHEMA]),
-    (RULES_VARIED_SIZES, [!COMMAND_SCHEMA, !EVENT_SCHEMA]),
+    (RULES_EPOCHS, [0x68cd_1546_4af6_ea52, 0xf6af_0639_a674_df35]),
+    (RULES_JOINT_PRICES, [!0x68cd_1546_4af6_ea52, 0xf6af_0639_a674_df35]),
+    (RULES_VARIED_SIZES, [!0x68cd_1546_4af6_ea52, !0xf6af_0639_a674_df35]),
+    (RULES_STOCK_EXCHANGE, [COMMAND_SCHEMA, EVENT_SCHEMA]),
 ];
 pub(crate) const HELLO_LENGTH: usize = 80;
 const PROOF_LENGTH: usize = 32;

@@ -10,6 +10,7 @@ use protocol::event::{
     TransferExecuted,
 };
 use protocol::futures::{FundsMoved, PositionCause, PositionChanged};
+use protocol::rules::DISCOUNT_ASSET;
 use protocol::{
     AccountId, Amount, AssetId, Event, InstrumentId, OrderId, OrderListId, RejectReason, Side,
     Stamp, TransferDirection, notional,
@@ -341,9 +342,13 @@ impl TableBuffer {
         let paid_in = self.names.asset(event.commission_asset);
         let is_deducted = terms.is_none() && received.is_none_or(|it| it.as_str() == paid_in);
         let deducted = if is_deducted { event.commission } else { Amount::ZERO };
+        // BNB may have been paid at a discount, even where it is the quote asset.
+        let is_added_to_cost = !is_deducted
+            && paid_in != DISCOUNT_ASSET
+            && instrument.is_some_and(|definition| definition.quote.as_str() == paid_in);
         let day = self.day(event.account, event.instrument, at.stamp);
         day.add(event, quote, deducted);
-        if terms.is_some() {
+        if terms.is_some() || is_added_to_cost {
             day.commission_quote += event.commission;
         }
         if !event.commission.is_zero() {

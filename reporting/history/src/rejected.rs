@@ -213,6 +213,7 @@ fn named(command: &Command) -> Subject {
         Command::SetInstrumentStatus(it) => (None, text(&it.symbol)),
         Command::SetTradingRules(it) => (None, text(&it.symbol)),
         Command::SetCalendar(it) => (None, text(&it.symbol)),
+        Command::SetTradingCalendar(set) => (None, text(&set.symbol)),
         _ => (None, None),
     };
     let (client_order_id, order) = (ClientOrderId::EMPTY, OrderId::NONE);

@@ -137,7 +137,10 @@ pub const EXECUTIONS: Table = Table {
         number("quantity", "of the base asset"),
         amount("quote_quantity", "price × quantity, cut to 8 decimals"),
         amount("commission", "paid to the exchange"),
-        text("commission_asset", "the asset that was received, or BNB; on a contract its wallet"),
+        text(
+            "commission_asset",
+            "the asset that was received, the quote asset, or BNB; on a contract its wallet",
+        ),
         time("time", "of the trade"),
         SEQUENCE,
         text("position_side", "on a contract: BOTH, LONG, SHORT").of_contracts(),
@@ -287,7 +290,7 @@ pub const DAILY: Table = Table {
         ),
         amount(
             "commission_quote",
-            "deducted from the proceeds of what was sold; on a contract, of both sides",
+            "paid in the quote asset, by sales, and by purchases with `fees.asset = \"quote\"`; on a contract, by both sides",
         ),
         number("bought_lowest", "lowest price of a purchase; 0: none"),
         number("bought_highest", "highest price of a purchase; 0: none"),

@@ -5,6 +5,7 @@
 mod amend;
 mod auction;
 mod book;
+mod calendar;
 mod cancel;
 mod checks;
 mod client_ids;
@@ -28,6 +29,7 @@ mod risk;
 mod triggers;
 mod venue;
 
+use protocol::calendar::TradingCalendar;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AssetName, InstrumentDefinition};
@@ -60,6 +62,8 @@ pub struct Model {
     fees: BTreeMap<(FeeScope, u32), Rates>,
     /// Accounts that pay their commission in BNB.
     bnb_burn: BTreeSet<AccountId>,
+    /// Both sides of a spot trade pay their commission in the quote asset. (§37)
+    charges_in_quote: bool,
     rate_limits: BTreeMap<(RateLimitKind, RateLimitInterval, u32), u32>,
     limits: VenueLimits,
     /// By account and instrument; `NONE` means all.
@@ -152,7 +156,7 @@ struct Instrument {
     base: AssetId,
     quote: AssetId,
     trading_rules: TradingRules,
-    calendar: Calendar,
+    calendar: TradingCalendar,
     has_history: bool,
     price_model: Option<price_model::PriceModelSet>,
     delists_at: Option<Stamp>,
@@ -228,6 +232,8 @@ struct Order {
     extreme: Option<Price>,
     /// The highest price that a market buy in an auction pays.
     upper: Price,
+    /// The highest rate of a buy order that pays its commission in the quote asset. (§37)
+    reserved_rate: Option<u32>,
     location: OrderLocation,
 }
 
@@ -283,7 +289,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=17;
+const RULES: std::ops::RangeInclusive<u32> = 2..=18;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -391,6 +397,8 @@ impl Model {
             Command::SetKillSwitch(command) => self.set_kill_switch(command),
             Command::SetTradingRules(command) => self.set_trading_rules(command),
             Command::SetCalendar(command) => self.set_calendar(command),
+            Command::SetTradingCalendar(command) => self.set_trading_calendar(command),
+            Command::SetCommissionAsset(command) => self.set_commission_asset(command),
             Command::NewOrder(NewOrder { request, dry_run, .. }) => {
                 self.new_order(*request, OrderTerms::NONE, *dry_run)
             }
@@ -494,6 +502,7 @@ impl Order {
             visible: 0,
             extreme: None,
             upper: Price::ZERO,
+            reserved_rate: None,
             location: OrderLocation::Running,
         }
     }
@@ -534,7 +543,7 @@ impl Order {
     fn need(&self) -> i128 {
         let OrderRequest { kind, side, .. } = self.request;
         let is_collected = self.location == OrderLocation::Collected;
-        match side {
+        let cost = match side {
             _ if self.contract.is_some() => 0,
             Side::Buy if kind.is_limit() => notional(self.price(), Quantity(self.remaining())).0,
             Side::Buy if is_collected => notional(self.upper, Quantity(self.remaining())).0,
@@ -542,6 +551,12 @@ impl Order {
                 i128::from(self.remaining())
             }
             _ => 0,
-        }
+        };
+        self.with_commission(cost)
+    }
+
+    /// What the order must be able to pay for this cost. (§37)
+    fn with_commission(&self, cost: i128) -> i128 {
+        cost + cost * i128::from(self.reserved_rate.unwrap_or(0)) / i128::from(SCALE)
     }
 }

@@ -146,6 +146,7 @@ impl Setting {
         let plain = matches!(text, "true" | "false")
             || !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         match (self.key, plain) {
+            ("threads.cores", _) if text == "auto" => format!("{text:?}"),
             ("threads.cores" | "server.extra_ports", _) => format!("[{text}]"),
             (
                 "server.origins" | "cluster.nodes" | "cluster.addresses" | "feed.sources"

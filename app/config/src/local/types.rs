@@ -52,6 +52,8 @@ pub struct Local {
     pub data_directory: PathBuf,
     /// The folder of live cursors and rings. `None`: a folder in shared memory, named by the log's id.
     pub runtime_directory: Option<PathBuf>,
+    /// Commands do not find this exchange by themselves.
+    pub is_private: bool,
     pub durability: Durability,
     pub async_interval: Duration,
     pub segment_bytes: u64,
@@ -63,6 +65,8 @@ pub struct Local {
     pub fused: Fused,
     /// Failing to pin a thread stops the start instead of giving a warning.
     pub strict_pinning: bool,
+    /// `cores` is empty, and the start chooses a core for the engine.
+    pub chooses_core: bool,
     pub ring_bytes: u64,
     pub frame_bytes_max: u64,
     pub uncommitted_bytes_max: u64,
@@ -77,6 +81,7 @@ pub struct Local {
     pub standby: node::StandbyConfig,
     /// The token of the admin API. `None` switches that API off.
     pub admin_token: Option<String>,
+    pub generates_admin_token: bool,
     /// Limits and switches of the gateway.
     pub gateway: gateway_core::Options,
     /// The one setting here that enters the log.

@@ -49,7 +49,9 @@ fn state_after(text: &str) -> VenueState {
         let event: Event = match command {
             Command::SetVenueLimits(it) => VenueLimitsSet { limits: it.limits }.into(),
             Command::SetTradingRules(it) => TradingRulesSet { instrument, rules: it.rules }.into(),
-            Command::SetCalendar(it) => CalendarSet { instrument, entries: it.entries }.into(),
+            Command::SetTradingCalendar(set) => {
+                CalendarSet { instrument, entries: set.calendar.entries }.into()
+            }
             Command::SetRiskLimits(it) => {
                 let instrument = InstrumentId(u32::from(!it.symbol.is_empty()));
                 RiskLimitsSet { account: account(it.account), instrument, limits: it.limits }.into()
@@ -190,7 +192,7 @@ fn an_error_in_the_rules_is_reported_with_its_location() {
         "17:30:15",
         "25:00",
         "t.toml:13:32: `instrument.BTCUSDT.calendar.time`: \"25:00\" is not that; allowed: a time of \
-         day in UTC from 00:00:00 to 23:59:59",
+         day from 00:00:00 to 23:59:59",
     );
     wrong(
         "\"CLOSED\"",
@@ -223,4 +225,46 @@ fn an_error_in_the_rules_is_reported_with_its_location() {
     let limits = RiskLimits { order_notional_max: Amount(100_000_000_000), ..Default::default() };
     let config = parse(RULES, "t.toml").unwrap();
     assert_eq!(config.venue.risk[0].limits, limits);
+}
+
+#[test]
+fn the_stock_exchange_starts_from_its_file_and_then_needs_no_change() {
+    const STOCKS: &str = include_str!("../../../../docs/reference/stocks.toml");
+    let exchange = Exchange::started(STOCKS);
+    assert_eq!(exchange.state.instruments.len(), 100);
+    assert!(exchange.plan(STOCKS).unwrap().is_empty());
+
+    let with_holiday = STOCKS.replace("\"2027-12-24\",", "\"2027-12-24\", \"2027-12-31\",");
+    assert_eq!(exchange.plan(&with_holiday).unwrap().commands().count(), 100);
+}
+
+#[test]
+fn an_instruments_own_setting_replaces_the_shared_one() {
+    let text = "[instrument_defaults]\nquote = \"USD\"\nreference_price = 5\n\
+        [[instrument]]\nsymbols = [\"A\", \"B\"]\n[[instrument]]\nsymbol = \"C\"\nbase = \"X\"\nquote = \"EUR\"\n";
+    let config = parse(text, "t.toml").unwrap();
+    let described = config.venue.instruments.iter().map(|instrument| {
+        let defined = &instrument.definition;
+        format!("{} {}/{} {}", defined.symbol, defined.base, defined.quote, defined.reference_price)
+    });
+    assert_eq!(
+        Vec::from_iter(described),
+        ["A A/USD 5.00000000", "B B/USD 5.00000000", "C X/EUR 5.00000000"]
+    );
+}
+
+#[test]
+fn mistakes_in_a_stock_exchange_are_named() {
+    const STOCKS: &str = include_str!("../../../../docs/reference/stocks.toml");
+    for (right, wrong, named) in [
+        ("America/New_York", "America/NewYork", "America/NewYork"),
+        ("2027-02-15", "2027-02-30", "2027-02-30"),
+        ("2027-11-26", "2027-11-25", "2027-11-25"),
+        ("asset = \"quote\"", "asset = \"USD\"", "quote"),
+        ("\"STK002\"", "\"STK001\"", "STK001"),
+        ("lot_size =", "lot_sizes =", "lot_size"),
+    ] {
+        let error = parse(&STOCKS.replace(right, wrong), "t.toml").err().expect(wrong);
+        assert!(error.to_string().contains(named), "{wrong}: {error}");
+    }
 }

@@ -19,6 +19,8 @@
 //! rules BTCUSDT [range 0.5..2] [reference 100] [band 0.05] [over 5] [auction 30s]
 //!     [buckets 10x1000ms] | none
 //! calendar BTCUSDT mon-fri 09:30:00 OPENING_AUCTION mon,tue 09:35:00 TRADING … | none
+//! hours AAPL [now] zone America/New_York offset -300 from 2027-03-14 07:00:00 offset -240
+//!     closed 2027-11-26 13:00:00 mon-fri 09:30:00 TRADING … | none          commission in quote|received
 //! key alice k1 HMAC [may trade,user_data] [without material | material 0aff…]      remove k1
 //! limit ORDERS 10 per 1 SECOND     names kept 60s     open_orders_max 1000 …
 //! bnb_burn alice on|off            delist BTCUSDT now | never | at NANOSECONDS
@@ -178,6 +180,19 @@ impl StoryParser {
             "calendar" => {
                 let symbol = next_name(words)?;
                 SetCalendar { envelope, symbol, entries: parse_calendar(words)? }.into()
+            }
+            "hours" => {
+                let symbol = next_name(words)?;
+                let enters_phase = words.take("now");
+                let calendar = parse_trading_calendar(words)?;
+                calendar::SetTradingCalendar { envelope, symbol, calendar, enters_phase }.into()
+            }
+            "commission" if words.take("in") => {
+                let is_quote = words.take("quote");
+                if !is_quote && !words.take("received") {
+                    return Err("commission is in `quote` or `received`".into());
+                }
+                SetCommissionAsset { envelope, is_quote }.into()
             }
             "risk" => {
                 let (account, symbol) = (name_or_all(words)?, name_or_all(words)?);

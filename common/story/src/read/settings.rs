@@ -1,5 +1,6 @@
 //! Parses venue settings: instruments and their filters, limits, trading rules and calendars.
 
+use protocol::calendar::TradingCalendar;
 use protocol::command::*;
 use protocol::instrument::{
     InstrumentDefinition, LotSize, PriceFilter, Symbol, SyntheticHistory, filter,
@@ -71,6 +72,37 @@ pub(super) fn parse_calendar(words: &mut Words<'_>) -> ParseResult<Calendar> {
         *entry = CalendarEntry { weekdays, second, status };
     }
     Ok(entries)
+}
+
+pub(super) fn parse_trading_calendar(words: &mut Words<'_>) -> ParseResult<TradingCalendar> {
+    let mut calendar = TradingCalendar::NONE;
+    if words.take("zone") {
+        calendar.zone = next_name(words)?;
+    }
+    calendar.offsets[0].minutes = key_number(words, "offset", 0)?;
+    let mut offsets = calendar.offsets[1..].iter_mut();
+    while words.take("from") {
+        let from = next_day(words)? * 86_400 + u64::from(parse_second(words.next("a time")?)?);
+        let offset = offsets.next().ok_or("too many offsets")?;
+        offset.from = u32::try_from(from).map_err(|_| "the date is too late")?;
+        offset.minutes = key_number(words, "offset", 0)?;
+    }
+    let mut closures = calendar.closures.iter_mut();
+    while words.take("closed") {
+        let closure = closures.next().ok_or("too many closures")?;
+        closure.day = u16::try_from(next_day(words)?).map_err(|_| "the date is too late")?;
+        closure.second = parse_second(words.next("a time")?)?;
+    }
+    calendar.entries = parse_calendar(words)?;
+    Ok(calendar)
+}
+
+/// Returns the days since 1970.
+fn next_day(words: &mut Words<'_>) -> ParseResult<u64> {
+    let text = words.next("a date")?;
+    let midnight =
+        parse_date(text).ok_or_else(|| format!("`{text}` is not a date such as 2027-01-31"))?;
+    Ok(midnight / SECOND_NS / 86_400)
 }
 
 pub(super) fn next_switch(words: &mut Words<'_>) -> ParseResult<bool> {

@@ -102,6 +102,12 @@ impl CommandFormatter<'_> {
                 write!(out, "rules {}", self.named(&it.symbol))?;
                 write_trading_rules(&it.rules, out)
             }
+            Command::SetTradingCalendar(set) => {
+                let now = if set.enters_phase { " now" } else { "" };
+                write!(out, "hours {}{now}", self.named(&set.symbol))?;
+                write_trading_calendar(&set.calendar, out)
+            }
+            Command::SetCommissionAsset(set) => out.write_str(commission_asset(set.is_quote)),
             Command::SetCalendar(it) => {
                 write!(out, "calendar {}", self.named(&it.symbol))?;
                 write_calendar(&it.entries, out)

@@ -45,10 +45,16 @@ impl Story {
         Story::default()
     }
 
+    /// For a story that begins in the middle of a log.
+    pub fn with_names(known: protocol::names::Names) -> Story {
+        Story { names: Names { known }, responded: false }
+    }
+
     /// Writes an event as a line without a newline. Writes nothing for the events that only delimit a command.
     /// Consequences, which follow the response, begin with `then`.
     pub fn write(&mut self, event: &Event, out: &mut impl Write) -> fmt::Result {
         let out = &mut OneLine(out);
+        self.names.known.learn(event);
         match event {
             Event::CommandBegan(_) => self.responded = false,
             Event::CommandAnswered(_) => self.responded = true,
@@ -140,20 +146,14 @@ impl Story {
                 write!(out, "epoch {} begins, ids skip {}", promoted.epoch, promoted.id_gap)
             }
             Event::RulesSet(it) => write!(out, "rules {} stand", it.rules),
-            Event::AssetDefined(it) => {
-                self.names.assets.insert(it.asset, it.name.as_str().to_owned());
-                write!(out, "asset {}", it.name)
-            }
+            Event::AssetDefined(it) => write!(out, "asset {}", it.name),
             Event::InstrumentDefined(it) => {
-                let symbol = it.definition.symbol.as_str().to_owned();
-                self.names.symbols.insert(it.instrument, symbol);
                 self.wording(Form::Short).write_definition(&it.definition, out)
             }
             Event::InstrumentStatusSet(it) => {
                 write!(out, "status {} {}", self.names.symbol(it.instrument), it.status)
             }
             Event::AccountDefined(it) => {
-                self.names.accounts.insert(it.account, it.name.as_str().to_owned());
                 write!(out, "account {}", it.name)?;
                 write_account_settings(it.trade_group, it.permissions, out)
             }
@@ -226,6 +226,11 @@ impl Story {
                 write!(out, "rules {}", self.names.symbol(it.instrument))?;
                 write_trading_rules(&it.rules, out)
             }
+            Event::TradingCalendarSet(set) => {
+                write!(out, "hours {}", self.names.symbol(set.instrument))?;
+                write_trading_calendar(&set.calendar, out)
+            }
+            Event::CommissionAssetSet(set) => out.write_str(commission_asset(set.is_quote)),
             Event::CalendarSet(it) => {
                 write!(out, "calendar {}", self.names.symbol(it.instrument))?;
                 write_calendar(&it.entries, out)

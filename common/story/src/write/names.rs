@@ -1,19 +1,16 @@
-//! The names of assets, instruments and accounts, by id.
+//! The names of assets, instruments and accounts, as a story writes them.
 
 use protocol::{AccountId, AssetId, InstrumentId};
-use std::collections::BTreeMap;
 
-/// Names learnt from events.
+/// Writes the id if its name is unknown.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Names {
-    pub(super) assets: BTreeMap<AssetId, String>,
-    pub(super) symbols: BTreeMap<InstrumentId, String>,
-    pub(super) accounts: BTreeMap<AccountId, String>,
+    pub(super) known: protocol::names::Names,
 }
 
 impl Names {
     pub(super) fn account(&self, id: AccountId) -> String {
-        self.accounts.get(&id).cloned().unwrap_or_else(|| format!("account:{id}"))
+        self.known.account(id).map_or_else(|| format!("account:{id}"), str::to_owned)
     }
 
     pub(super) fn account_or_all(&self, id: AccountId) -> String {
@@ -21,16 +18,16 @@ impl Names {
     }
 
     pub(super) fn asset(&self, id: AssetId) -> String {
-        self.assets.get(&id).cloned().unwrap_or_else(|| format!("asset:{id}"))
+        self.known.asset(id).map_or_else(|| format!("asset:{id}"), str::to_owned)
     }
 
     pub(super) fn symbol(&self, id: InstrumentId) -> String {
-        self.symbols.get(&id).cloned().unwrap_or_else(|| format!("instrument:{id}"))
+        self.known.symbol(id).map_or_else(|| format!("instrument:{id}"), str::to_owned)
     }
 
     /// ` SYMBOL`, or nothing while there is only one.
     pub(super) fn at(&self, id: InstrumentId) -> String {
-        match self.symbols.len() == 1 && self.symbols.contains_key(&id) {
+        match self.known.symbol_count() == 1 && self.known.symbol(id).is_some() {
             true => String::new(),
             false => format!(" {}", self.symbol(id)),
         }

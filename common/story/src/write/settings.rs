@@ -1,5 +1,6 @@
 //! Writes venue settings: instruments and their filters, limits, trading rules, calendars and permissions.
 
+use protocol::calendar::TradingCalendar;
 use protocol::command::*;
 use protocol::instrument::{InstrumentDefinition, LotSize, PriceFilter, filter};
 use protocol::*;
@@ -85,6 +86,30 @@ pub(super) fn write_calendar(entries: &Calendar, out: &mut impl Write) -> fmt::R
         write!(out, " {status}")?;
     }
     Ok(())
+}
+
+pub(super) fn write_trading_calendar(
+    calendar: &TradingCalendar,
+    out: &mut impl Write,
+) -> fmt::Result {
+    if !calendar.zone.is_empty() {
+        write!(out, " zone {}", quoted(calendar.zone.as_str()))?;
+    }
+    for offset in calendar.used_offsets() {
+        if offset.from != 0 {
+            write!(out, " from {}", date::second_text(offset.from.into()).replace('T', " "))?;
+        }
+        write!(out, " offset {}", offset.minutes)?;
+    }
+    for closure in calendar.used_closures() {
+        write!(out, " closed {} ", date::day_text(closure.day.into()))?;
+        write_second(closure.second.into(), out)?;
+    }
+    write_calendar(&calendar.entries, out)
+}
+
+pub(super) fn commission_asset(is_quote: bool) -> &'static str {
+    if is_quote { "commission in quote" } else { "commission in received" }
 }
 
 /// `HH:MM:SS` of the second of a day.

@@ -362,7 +362,7 @@ impl ResponseBuilder<'_> {
             });
             json.object_field("specialCommissionForOrder", |json| pair(json, 0, 0));
             json.object_field("taxCommissionForOrder", |json| pair(json, 0, 0));
-            discount(json, self.accounts.burns_bnb(account), self.market, instrument);
+            discount(json, self.accounts, account, self.market, instrument);
         })
     }
 }
@@ -370,13 +370,15 @@ impl ResponseBuilder<'_> {
 /// Writes the terms for paying commission in BNB. As at Binance, `discount` is the part that is left to pay.
 pub(crate) fn discount(
     json: &mut Json,
-    burns_bnb: bool,
+    accounts: &accounts::Accounts,
+    account: AccountId,
     market: &marketdata::Market,
     instrument: InstrumentId,
 ) {
     json.object_field("discount", |json| {
-        json.flag_field("enabledForAccount", burns_bnb);
-        json.flag_field("enabledForSymbol", has_value_in_bnb(market, instrument));
+        json.flag_field("enabledForAccount", accounts.burns_bnb(account));
+        let is_enabled = !accounts.charges_in_quote() && has_value_in_bnb(market, instrument);
+        json.flag_field("enabledForSymbol", is_enabled);
         json.text_field("discountAsset", DISCOUNT_ASSET);
         json.fixed_field("discount", DISCOUNT_MULTIPLIER.into(), 8);
     });

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::command::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry, RiskLimits};
+use protocol::calendar::TradingCalendar;
+use protocol::command::RiskLimits;
 use protocol::mirror::MirrorSet;
 use protocol::{AccountId, Event, InstrumentId, Stamp};
 
@@ -12,7 +13,7 @@ use protocol::{AccountId, Event, InstrumentId, Stamp};
 pub struct Controls {
     /// The version of the rules in force.
     pub rules_version: u32,
-    calendars: BTreeMap<InstrumentId, Calendar>,
+    calendars: BTreeMap<InstrumentId, TradingCalendar>,
     /// `NONE` means all accounts, or all instruments.
     risk: BTreeMap<(AccountId, InstrumentId), RiskLimits>,
     /// The client order id of a closed order stays reserved for this long.
@@ -30,7 +31,10 @@ impl Controls {
     pub fn apply(&mut self, event: &Event) {
         match event {
             Event::CalendarSet(set) => {
-                self.calendars.insert(set.instrument, set.entries);
+                self.calendars.insert(set.instrument, TradingCalendar::weekly_in_utc(set.entries));
+            }
+            Event::TradingCalendarSet(set) => {
+                self.calendars.insert(set.instrument, set.calendar);
             }
             Event::RiskLimitsSet(set) => {
                 let entry = (set.account, set.instrument);
@@ -66,9 +70,8 @@ impl Controls {
         }
     }
 
-    pub fn calendar(&self, instrument: InstrumentId) -> Calendar {
-        const EMPTY: Calendar = [CalendarEntry::NONE; CALENDAR_ENTRIES_MAX];
-        self.calendars.get(&instrument).copied().unwrap_or(EMPTY)
+    pub fn calendar(&self, instrument: InstrumentId) -> &TradingCalendar {
+        self.calendars.get(&instrument).unwrap_or(&TradingCalendar::NONE)
     }
 
     /// Returns all entries: those for all accounts first, then by account.
@@ -83,6 +86,7 @@ impl Controls {
 
 #[cfg(test)]
 mod tests {
+    use protocol::command::CalendarEntry;
     use protocol::event::{CalendarSet, KillSwitchSet, RiskLimitsSet};
 
     use super::*;
@@ -107,9 +111,9 @@ mod tests {
             controls.apply(&KillSwitchSet { account, engaged }.into());
         }
         assert!(controls.is_venue_stopped && controls.stopped.is_empty());
-        let mut entries = controls.calendar(instrument);
+        let mut entries = controls.calendar(instrument).entries;
         entries[0] = CalendarEntry { weekdays: 1, ..CalendarEntry::NONE };
         controls.apply(&CalendarSet { instrument, entries }.into());
-        assert_eq!(controls.calendar(instrument), entries);
+        assert_eq!(controls.calendar(instrument).entries, entries);
     }
 }

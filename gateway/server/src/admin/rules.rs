@@ -1,13 +1,17 @@
 //! Admin routes for an instrument's execution rules, reference price, volatility band and calendar.
 
 use gateway_core::calendar::{
-    DAYS_ALLOWED, TIME_ALLOWED, calendar_of, days_text, entries, parse_days, parse_status,
-    parse_time, settable_words, time_text,
+    DATE_ALLOWED, DAYS_ALLOWED, LOCAL_TIME_ALLOWED, calendar_of, days_text, enters_phase,
+    parse_date, parse_days, parse_status, parse_time, set_closures, set_zone, settable_words,
+    time_text,
 };
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
-use protocol::command::{Calendar, CalendarEntry, SetCalendar, SetTradingRules, TradingRules};
+use protocol::calendar::{Closure, SetTradingCalendar, TradingCalendar};
+use protocol::command::{Calendar, CalendarEntry, SetTradingRules, TradingRules};
+use protocol::date::day_text;
+use protocol::rules::RULES_STOCK_EXCHANGE;
 use protocol::{Envelope, Price};
 use serde::Deserialize;
 
@@ -81,9 +85,21 @@ fn write_rules(json: &mut Json, rules: &TradingRules) {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct NewCalendar {
     entries: Vec<NewEntry>,
+    time_zone: Option<String>,
+    #[serde(default)]
+    holidays: Vec<String>,
+    #[serde(default)]
+    early_closes: Vec<NewEarlyClose>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewEarlyClose {
+    date: String,
+    time: String,
 }
 
 #[derive(Deserialize)]
@@ -95,13 +111,47 @@ struct NewEntry {
 }
 
 impl NewCalendar {
-    fn calendar(&self) -> Result<Calendar, ApiError> {
+    fn calendar(&self) -> Result<TradingCalendar, ApiError> {
+        let mut calendar = TradingCalendar::weekly_in_utc(self.entries()?);
+        if let Some(name) = &self.time_zone {
+            set_zone(&mut calendar, name)
+                .map_err(|why| rejection(400, format!("timeZone: {why}")))?;
+        }
+        set_closures(&mut calendar, self.closures()?).map_err(|why| rejection(400, why))?;
+        if self.entries.is_empty() && calendar != TradingCalendar::NONE {
+            return Err(rejection(
+                400,
+                "entries: a calendar with a time zone or holidays needs some",
+            ));
+        }
+        Ok(calendar)
+    }
+
+    fn closures(&self) -> Result<Vec<Closure>, ApiError> {
+        let day = |field: &str, text: &str| {
+            let message = format!("{field}: {text:?}; allowed: {DATE_ALLOWED}");
+            parse_date(text).ok_or_else(|| rejection(400, message))
+        };
+        let mut closures = Vec::new();
+        for holiday in &self.holidays {
+            closures.push(Closure { day: day("holidays", holiday)?, second: 0 });
+        }
+        for NewEarlyClose { date, time } in &self.early_closes {
+            let message = format!("earlyCloses: {time:?}; allowed: {LOCAL_TIME_ALLOWED}");
+            let second = parse_time(time).ok_or_else(|| rejection(400, message))?;
+            closures.push(Closure { day: day("earlyCloses", date)?, second });
+        }
+        Ok(closures)
+    }
+
+    fn entries(&self) -> Result<Calendar, ApiError> {
         let entries = self.entries.iter().enumerate().map(|(at, it)| {
             let not = |field: &str, text: &str, allowed: &str| {
                 rejection(400, format!("entries[{at}].{field}: {text:?}; allowed: {allowed}"))
             };
             let weekdays = parse_days(&it.days).ok_or_else(|| not("days", &it.days, DAYS_ALLOWED));
-            let second = parse_time(&it.time).ok_or_else(|| not("time", &it.time, TIME_ALLOWED));
+            let second =
+                parse_time(&it.time).ok_or_else(|| not("time", &it.time, LOCAL_TIME_ALLOWED));
             let status = parse_status(&it.status)
                 .ok_or_else(|| not("status", &it.status, &settable_words()));
             Ok(CalendarEntry { weekdays: weekdays?, second: second?, status: status? })
@@ -135,30 +185,71 @@ impl Admin<'_> {
     pub(super) fn calendar(&self, symbol: &str) -> AdminResult {
         let core = self.core()?;
         let calendar = core.views.controls.calendar(find_instrument(&core.views, symbol)?.id);
-        Ok(object(|json| {
-            json.array_field("entries", |json| {
-                for entry in entries(&calendar) {
-                    json.object(|json| {
-                        json.text_field("days", &days_text(entry.weekdays));
-                        json.text_field("time", &time_text(entry.second));
-                        json.text_field("status", entry.status.as_str());
-                    });
-                }
-            });
-        }))
+        Ok(object(|json| write_calendar(json, calendar)))
     }
 
     pub(super) async fn set_calendar(&self, symbol: &str) -> AdminResult {
         let requested: NewCalendar = self.read()?;
-        let entries = requested.calendar()?;
-        let command = {
-            let core = self.core()?;
-            let symbol = find_instrument(&core.views, symbol)?.definition.symbol;
-            SetCalendar { envelope: Envelope::INTERNAL, symbol, entries }
-        };
+        let command = self.calendar_command(symbol, &requested.calendar()?)?;
         self.execute(command).await?;
         self.calendar(symbol)
     }
+
+    fn calendar_command(
+        &self,
+        symbol: &str,
+        calendar: &TradingCalendar,
+    ) -> Result<protocol::Command, ApiError> {
+        let core = self.core()?;
+        let instrument = find_instrument(&core.views, symbol)?;
+        let current = core.views.controls.calendar(instrument.id);
+        let set = SetTradingCalendar {
+            envelope: Envelope::INTERNAL,
+            symbol: instrument.definition.symbol,
+            calendar: *calendar,
+            enters_phase: enters_phase(instrument.definition.status, current, calendar),
+        };
+        if core.views.controls.rules_version >= RULES_STOCK_EXCHANGE {
+            return Ok(set.into());
+        }
+        let older = set.for_older_rules().ok_or_else(|| {
+            rejection(409, "a time zone and holidays need outcry 0.8: upgrade all nodes first")
+        })?;
+        Ok(older.into())
+    }
+}
+
+/// A weekly calendar in UTC has only `entries`.
+fn write_calendar(json: &mut Json, calendar: &TradingCalendar) {
+    json.array_field("entries", |json| {
+        for entry in calendar.used_entries() {
+            json.object(|json| {
+                json.text_field("days", &days_text(entry.weekdays));
+                json.text_field("time", &time_text(entry.second));
+                json.text_field("status", entry.status.as_str());
+            });
+        }
+    });
+    if !calendar.zone.is_empty() {
+        json.text_field("timeZone", calendar.zone.as_str());
+    }
+    let closures = calendar.used_closures();
+    if closures.is_empty() {
+        return;
+    }
+    json.array_field("holidays", |json| {
+        for holiday in closures.iter().filter(|closure| closure.second == 0) {
+            json.text(&day_text(holiday.day.into()));
+        }
+    });
+    json.array_field("earlyCloses", |json| {
+        for close in closures.iter().filter(|closure| closure.second != 0) {
+            json.object(|json| {
+                json.text_field("date", &day_text(close.day.into()));
+                json.text_field("time", &time_text(close.second));
+            });
+        }
+    });
 }
 
 #[cfg(test)]
@@ -193,7 +284,7 @@ mod tests {
 
     #[test]
     fn a_calendar_is_read_or_rejected_with_its_position() {
-        let calendar = |text: &str| serde_json::from_str::<NewCalendar>(text).unwrap().calendar();
+        let calendar = |text: &str| serde_json::from_str::<NewCalendar>(text).unwrap().entries();
         let one = "{\"days\":\"mon-fri\",\"time\":\"09:30\",\"status\":\"OPENING_AUCTION\"}";
         let read = calendar(&format!("{{\"entries\":[{one}]}}")).unwrap();
         assert_eq!((read[0].weekdays, read[0].second, read[1]), (31, 34_200, CalendarEntry::NONE));

@@ -1,9 +1,10 @@
 //! The configurable part of the venue's state, built by folding events.
 
 use engine::Engine;
+use protocol::calendar::TradingCalendar;
 use protocol::command::{
-    AccountName, ApiKey, Calendar, FieldChecksums, KEY_MATERIAL_LENGTH_MAX, RiskLimits,
-    TradingRules, TransferId, VenueLimits,
+    AccountName, ApiKey, FieldChecksums, KEY_MATERIAL_LENGTH_MAX, RiskLimits, TradingRules,
+    TransferId, VenueLimits,
 };
 use protocol::event::{FeesSet, TransferExecuted};
 use protocol::futures::ContractDefinition;
@@ -55,13 +56,15 @@ pub struct VenueState {
     pub venue_fees: Option<Rates>,
     pub instrument_fees: BTreeMap<Symbol, Rates>,
     pub account_fees: BTreeMap<AccountName, Rates>,
+    /// Spot commission is charged in the quote asset.
+    pub charges_in_quote: bool,
     /// The accounts that pay their commission in BNB.
     pub bnb_burn: BTreeSet<AccountName>,
     pub rate_limits: BTreeMap<RateLimitId, u32>,
     pub limits: VenueLimits,
     pub idempotency_window_s: u32,
     pub trading: BTreeMap<Symbol, TradingRules>,
-    pub calendars: BTreeMap<Symbol, Calendar>,
+    pub calendars: BTreeMap<Symbol, TradingCalendar>,
     pub mirrors: BTreeMap<Symbol, MirrorPolicy>,
     pub price_models: BTreeMap<Symbol, PriceModel>,
     /// An empty name is every account, every instrument.
@@ -171,9 +174,15 @@ impl VenueState {
             }
             Event::CalendarSet(event) => {
                 if let Some(symbol) = self.symbols.get(&event.instrument) {
-                    self.calendars.insert(*symbol, event.entries);
+                    self.calendars.insert(*symbol, TradingCalendar::weekly_in_utc(event.entries));
                 }
             }
+            Event::TradingCalendarSet(event) => {
+                if let Some(symbol) = self.symbols.get(&event.instrument) {
+                    self.calendars.insert(*symbol, event.calendar);
+                }
+            }
+            Event::CommissionAssetSet(event) => self.charges_in_quote = event.is_quote,
             Event::MirrorSet(event) => self.set_mirror(event),
             Event::PriceModelSet(event) => self.set_price_model(event),
             Event::RiskLimitsSet(event) => {

@@ -71,6 +71,8 @@ struct SideTotals {
     commission: Amount,
     /// In addition, from the BNB balance.
     commission_bnb: Amount,
+    /// Of purchases only: added to their cost.
+    commission_quote: Amount,
     best: Amount,
     worst: Amount,
 }
@@ -118,7 +120,7 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
     }
     for activity in page.accounts.iter_mut().filter(|it| it.fills > 0) {
         if let Some(traded) = page.instruments.get(&activity.symbol) {
-            add_commissions_in_bnb(database, activity, traded)?;
+            add_other_commissions(database, activity, traded)?;
         }
     }
     page.accounts.sort_by_key(|it| std::cmp::Reverse(it.fills));
@@ -143,8 +145,9 @@ pub(crate) fn newest(database: &mut dyn Database) -> Result<Option<u64>, Error> 
     Ok(newest)
 }
 
-/// Adds the commissions that the BNB balance has paid. The daily totals have only those in the received asset.
-fn add_commissions_in_bnb(
+/// Adds the commissions that were not deducted from the received asset. The daily totals lack those that the BNB
+/// balance has paid, and do not say which side has paid those in the quote asset.
+fn add_other_commissions(
     database: &mut dyn Database,
     activity: &mut Activity,
     traded: &InstrumentTotals,
@@ -153,7 +156,8 @@ fn add_commissions_in_bnb(
     let (first, last) = traded.trade_ids;
     let only = format!(
         "account = {account} AND symbol = {symbol} AND trade_id BETWEEN {first} AND {last} \
-         AND commission_asset = '{DISCOUNT_ASSET}'"
+         AND (commission_asset = '{DISCOUNT_ASSET}' OR side = 'BUY' AND commission_asset = {})",
+        quoted(&traded.quote)
     );
     Ok(database.read(&EXECUTIONS, &only, &mut |row| {
         let mut fields = Fields::of(row);
@@ -163,8 +167,15 @@ fn add_commissions_in_bnb(
             _ => (&mut activity.sold, &traded.quote),
         };
         fields.skip(3);
-        if received != DISCOUNT_ASSET {
-            side.commission_bnb += fields.amount()?;
+        let commission = fields.amount()?;
+        match fields.text()? {
+            asset if asset == received => {}
+            DISCOUNT_ASSET => side.commission_bnb += commission,
+            _ if activity.futures.is_some() => {}
+            _ => {
+                activity.bought.commission_quote += commission;
+                activity.sold.commission -= commission;
+            }
         }
         Some(())
     })?)
@@ -192,6 +203,7 @@ fn activity(fields: &mut Fields<'_, '_>) -> Option<Activity> {
             quote: bought_quote,
             commission: commission_base,
             commission_bnb: Amount::ZERO,
+            commission_quote: Amount::ZERO,
             best: buy_low,
             worst: buy_high,
         },
@@ -200,6 +212,7 @@ fn activity(fields: &mut Fields<'_, '_>) -> Option<Activity> {
             quote: sold_quote,
             commission: if futures.is_some() { Amount::ZERO } else { commission_quote },
             commission_bnb: Amount::ZERO,
+            commission_quote: Amount::ZERO,
             best: sell_high,
             worst: sell_low,
         },
@@ -241,6 +254,7 @@ impl DailyReport {
             let (base, quote) = self.assets(&it.symbol);
             *fees.entry(base).or_default() += it.bought.commission;
             *fees.entry(quote).or_default() += it.futures.map_or(it.sold.commission, |it| it.0);
+            *fees.entry(quote).or_default() += it.bought.commission_quote;
             *fees.entry(DISCOUNT_ASSET).or_default() +=
                 it.bought.commission_bnb + it.sold.commission_bnb;
         }
@@ -293,8 +307,11 @@ impl DailyReport {
             writeln!(out, "  {word}  {quantity} for {paid}")?;
             let (best, worst) = (plain(side.best), plain(side.worst));
             writeln!(out, "          best at {best}, worst at {worst}")?;
-            for (fee, asset) in [(side.commission, received), (side.commission_bnb, DISCOUNT_ASSET)]
-            {
+            for (fee, asset) in [
+                (side.commission, received),
+                (side.commission_quote, quote),
+                (side.commission_bnb, DISCOUNT_ASSET),
+            ] {
                 if !fee.is_zero() {
                     writeln!(out, "          fees {}", money(fee, asset))?;
                 }
@@ -325,6 +342,7 @@ impl DailyReport {
                 "commission": it.commission.to_string(),
                 "commissionAsset": commission_asset,
                 "commissionBnb": it.commission_bnb.to_string(),
+                "commissionQuote": it.commission_quote.to_string(),
                 "bestPrice": it.best.to_string(),
                 "worstPrice": it.worst.to_string(),
             })

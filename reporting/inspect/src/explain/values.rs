@@ -376,11 +376,18 @@ impl RejectionContext<'_> {
             (Side::Buy, _, true) => Some(notional(it.price, it.quantity)),
             (Side::Buy, _, false) => {
                 let pays = self.market_buy_cost(it);
-                values.push(("the book would take", short(pays)));
+                let commission = self.engine.commission_to_cover(it, pays);
+                values.push(("the book would take", short(pays + commission)));
                 None
             }
         };
-        values.extend(need.map(|need| ("needed", short(need))));
+        if let Some(need) = need {
+            let commission = self.engine.commission_to_cover(it, need);
+            values.push(("needed", short(need + commission)));
+            if !commission.is_zero() {
+                values.push(("of which commission", short(commission)));
+            }
+        }
         values
     }
 

@@ -130,6 +130,8 @@ impl LostChanges {
             | Event::IdempotencyWindowSet(_)
             | Event::TradingRulesSet(_)
             | Event::CalendarSet(_)
+            | Event::TradingCalendarSet(_)
+            | Event::CommissionAssetSet(_)
             | Event::TradingInterrupted(_)
             | Event::AuctionUncrossed(_)
             | Event::DelistingScheduled(_)

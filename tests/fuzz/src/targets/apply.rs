@@ -605,7 +605,14 @@ impl Exchange {
                 let (symbol, rules) = (symbol(choices), trading_rules(choices));
                 SetTradingRules { envelope, symbol, rules }.into()
             }
-            232..235 => {
+            232 => {
+                let symbol = symbol(choices);
+                let calendar = trading_calendar(choices);
+                let enters_phase = choices.byte() < 128;
+                calendar::SetTradingCalendar { envelope, symbol, calendar, enters_phase }.into()
+            }
+            233 => SetCommissionAsset { envelope, is_quote: choices.byte() < 160 }.into(),
+            234 => {
                 let (symbol, entries) = (symbol(choices), calendar(choices));
                 SetCalendar { envelope, symbol, entries }.into()
             }

@@ -12,7 +12,7 @@ impl Model {
         self.check_owner(instrument, account)?;
         let reason = RejectReason::CancelReplaceNotSupported;
         self.check_flag(instrument, flag::CANCEL_REPLACE, reason)?;
-        let mut order = Order::new(command.request, command.terms);
+        let mut order = self.arriving(command.request, command.terms);
         self.check_rules(&mut order)?;
         let named = OrderKey {
             account,

@@ -166,9 +166,11 @@ impl Model {
         let needed = match (kind, side) {
             (OrderKind::Market, _) if order.location == OrderLocation::Collected => order.need(),
             (OrderKind::Market, Side::Sell) if !by_quote => i128::from(quantity.0),
-            (OrderKind::Market, Side::Buy) if !by_quote => self.dry_run(order).quote,
+            (OrderKind::Market, Side::Buy) if !by_quote => {
+                order.with_commission(self.dry_run(order).quote)
+            }
             (OrderKind::Market, side) => {
-                if side == Side::Buy && free < i128::from(quantity.0) {
+                if side == Side::Buy && free < order.with_commission(quantity.0.into()) {
                     return Err(RejectReason::InsufficientBalance);
                 }
                 if self.rules >= 3 {

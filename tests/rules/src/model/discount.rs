@@ -29,7 +29,7 @@ impl Model {
         rate: u32,
     ) -> Option<(AssetId, i128)> {
         let OrderRequest { account, instrument, side, .. } = order.request;
-        if !self.bnb_burn.contains(&account) {
+        if !self.bnb_burn.contains(&account) || self.charges_in_quote {
             return None;
         }
         let bnb = AssetId(self.assets.iter().position(|it| it.as_str() == "BNB")? as u32 + 1);

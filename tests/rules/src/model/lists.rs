@@ -65,7 +65,7 @@ impl Model {
         let listed = &command.orders[..kind.orders()];
         let orders = listed.iter().enumerate().map(|(at, it)| {
             let is_pending = kind.has_working_order() && at > 0;
-            let mut order = Order::new(it.request, it.terms);
+            let mut order = self.arriving(it.request, it.terms);
             order.list = OrderListId(self.last_list + 1);
             order.location =
                 if is_pending { OrderLocation::Pending } else { OrderLocation::Running };

@@ -467,7 +467,7 @@ impl Model {
         self.emit(IcebergRefilled { order: id, account, instrument, quantity });
     }
 
-    /// `floor(received × rate)` of the received asset, unless it is paid in BNB.
+    /// `floor(received × rate)` of the received asset, unless it is paid in BNB or in the quote asset.
     fn commission(&mut self, order: &Order, print: &Print, is_maker: bool) -> Commission {
         let rates = self.rates(order.request.instrument, order.request.account);
         let rate = if is_maker { rates.maker } else { rates.taker };
@@ -476,6 +476,13 @@ impl Model {
             Side::Buy => (base, i128::from(print.quantity.0)),
             Side::Sell => (quote, notional(print.price, print.quantity).0),
         };
+        if let Some(reserved) = order.reserved_rate {
+            let cost = notional(print.price, print.quantity).0;
+            let amount = cost * i128::from(rate.min(reserved)) / i128::from(SCALE);
+            self.balance_mut(order.request.account, quote).free -= amount;
+            self.balance_mut(AccountId::VENUE, quote).free += amount;
+            return Commission { asset: quote, amount, is_deducted: false };
+        }
         let standard = (received_asset, received * i128::from(rate) / i128::from(SCALE));
         let (asset, amount) = self.pay_in_bnb(order, print, rate).unwrap_or(standard);
         Commission { asset, amount, is_deducted: asset == received_asset }

@@ -10,7 +10,7 @@ impl Model {
         dry_run: bool,
     ) -> CheckResult {
         self.check_owner(request.instrument, request.account)?;
-        let mut order = Order::new(request, terms);
+        let mut order = self.arriving(request, terms);
         if dry_run && self.rules >= 3 {
             // A test order is only checked against the instrument's definition, so its peg is not resolved. (§15)
             order.location = OrderLocation::Pending;

@@ -1,10 +1,7 @@
 //! Trading phases of an instrument: their changes by commands, calendars and volatility. (§11, §2)
 
-use super::limits::{check_calendar, check_trading_rules};
+use super::limits::check_trading_rules;
 use super::*;
-
-/// Calendar entries further back than this are ignored.
-const CALENDAR_DAYS: u64 = 7;
 
 impl Model {
     pub(super) fn set_instrument_status(&mut self, command: &SetInstrumentStatus) -> CheckResult {
@@ -73,7 +70,7 @@ impl Model {
             if self.instrument(id).delists_at.is_some_and(|at| at.0 <= self.now) {
                 self.delist(id);
             }
-            let due = last.and_then(|last| self.status_by_calendar(id, last));
+            let due = last.and_then(|last| self.status_by_calendar(id, last.into()));
             let due = due.filter(|_| !self.instrument(id).is_delisted);
             let status = self.instrument(id).definition.status;
             if let Some(due) = due.filter(|due| *due != status) {
@@ -91,30 +88,9 @@ impl Model {
         self.tick_futures(last);
     }
 
-    /// Returns the status of the latest calendar entry that came due since the last tick.
-    fn status_by_calendar(&self, id: InstrumentId, last: u64) -> Option<InstrumentStatus> {
-        let calendar = self.instrument(id).calendar;
-        let today = self.now / DAY_NS;
-        let mut latest: Option<(u64, InstrumentStatus)> = None;
-        for day in today.saturating_sub(CALENDAR_DAYS)..=today {
-            // The first day of 1970 was a Thursday.
-            let weekday = (day + 3) % 7;
-            for entry in calendar.iter().filter(|it| it.weekdays & (1 << weekday) != 0) {
-                let moment = day * DAY_NS + u64::from(entry.second) * SECOND_NS;
-                let counts = last < moment
-                    && moment <= self.now
-                    && self.now - moment <= CALENDAR_DAYS * DAY_NS;
-                if counts && latest.is_none_or(|(other, _)| moment >= other) {
-                    latest = Some((moment, entry.status));
-                }
-            }
-        }
-        latest.map(|(_, status)| status)
-    }
-
     // Settings.
 
-    fn check_spot(&self, at: usize) -> CheckResult {
+    pub(super) fn check_spot(&self, at: usize) -> CheckResult {
         match self.is_contract(self.instruments[at].id) {
             true => Err(RejectReason::UnsupportedCombination),
             false => Ok(()),
@@ -137,21 +113,6 @@ impl Model {
         it.trading_rules = rules;
         let instrument = it.id;
         self.emit(TradingRulesSet { instrument, rules });
-        Ok(())
-    }
-
-    pub(super) fn set_calendar(&mut self, command: &SetCalendar) -> CheckResult {
-        let at = self.find_instrument(&command.symbol).ok_or(RejectReason::UnknownInstrument)?;
-        self.check_spot(at)?;
-        let entries = command.entries;
-        check_calendar(&entries)?;
-        let it = &mut self.instruments[at];
-        if it.calendar == entries {
-            return Err(RejectReason::NoChange);
-        }
-        it.calendar = entries;
-        let instrument = it.id;
-        self.emit(CalendarSet { instrument, entries });
         Ok(())
     }
 }

@@ -74,7 +74,7 @@ impl Model {
         if !kind.is_limit() && side == Side::Buy {
             // It held nothing while it waited.
             let order = self.order(id);
-            if self.dry_run(order).quote > self.free(order) {
+            if order.with_commission(self.dry_run(order).quote) > self.free(order) {
                 return self.expire(id, OrderStatus::Rejected, CloseReason::InsufficientBalance);
             }
         }

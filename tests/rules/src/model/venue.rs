@@ -280,6 +280,26 @@ impl Model {
         Ok(())
     }
 
+    pub(super) fn set_commission_asset(&mut self, command: &SetCommissionAsset) -> CheckResult {
+        if self.rules < 18 {
+            return Err(RejectReason::UnknownRules);
+        }
+        if self.charges_in_quote == command.is_quote {
+            return Err(RejectReason::NoChange);
+        }
+        self.charges_in_quote = command.is_quote;
+        self.emit(CommissionAssetSet { is_quote: command.is_quote });
+        Ok(())
+    }
+
+    /// A spot order that arrives now. (§37)
+    pub(super) fn arriving(&self, request: OrderRequest, terms: OrderTerms) -> Order {
+        let rates = self.rates(request.instrument, request.account);
+        let reserves = self.charges_in_quote && request.side == Side::Buy;
+        let reserved_rate = reserves.then_some(rates.maker.max(rates.taker));
+        Order { reserved_rate, ..Order::new(request, terms) }
+    }
+
     pub(super) fn rates(&self, instrument: InstrumentId, account: AccountId) -> Rates {
         let of_account = self.fees.get(&(FeeScope::Account, account.0));
         let of_instrument = self.fees.get(&(FeeScope::Instrument, instrument.0));
@@ -376,7 +396,7 @@ impl Instrument {
             base,
             quote,
             trading_rules: TradingRules::default(),
-            calendar: [CalendarEntry::NONE; CALENDAR_ENTRIES_MAX],
+            calendar: TradingCalendar::NONE,
             has_history: false,
             price_model: None,
             delists_at: None,

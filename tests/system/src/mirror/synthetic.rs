@@ -135,6 +135,24 @@ fn nothing_trades_in_a_halt_and_the_price_is_current_after_it() {
 }
 
 #[test]
+fn an_auction_meets_the_shown_book_and_leaves_it_uncrossed() {
+    for (begin, end) in [("OPENING_AUCTION", "TRADING"), ("CLOSING_AUCTION", "CLOSED")] {
+        let begin = format!("status XY {begin}");
+        let end = format!("status XY {end}");
+        // The book offers 10 at 1001 and 40 at 1002, and bids 10 at 999.
+        for (order, expected) in
+            [("alice buy 12 @ 1050", "10@1002 2@1002"), ("alice sell 5 @ 900", "5@999")]
+        {
+            let exchange = after(&[&begin, order, "tick", &end]);
+            assert_eq!(outcome(&exchange), expected, "{order}");
+            let book = exchange.engine.order_book(InstrumentId(1)).unwrap();
+            let best = |side| book.public_levels(side).next().unwrap().price;
+            assert!(best(Side::Buy) < best(Side::Sell), "{order}");
+        }
+    }
+}
+
+#[test]
 fn a_withdrawal_or_a_real_book_removes_the_synthetic_one() {
     assert_eq!(public_levels(&after(&[])).len(), 40);
     assert_eq!(public_levels(&after(&["mirror XY ended over"])).len(), 40);

@@ -2,13 +2,15 @@
 
 use super::*;
 use crate::venue::extended::{risk_limits, trading_rules};
+use protocol::calendar::{Closure, SetTradingCalendar, TradingCalendar, UtcOffset};
 
 impl RandomLog {
     pub(super) fn more_venue_command(&mut self) -> Command {
         let envelope = Envelope::INTERNAL;
         let account = self.random.below(u64::from(self.shape.accounts)) as u32;
         let instrument = self.random.below(u64::from(self.shape.instruments)) as u32;
-        match self.random.below(57) {
+        match self.random.below(59) {
+            57 | 58 => SetCommissionAsset { envelope, is_quote: !self.random.one_in(3) }.into(),
             54 | 55 => self.set_price_model(instrument),
             56 => {
                 let name = text(self.random.pick(&["", "USDT", "LDBNB"]));
@@ -230,6 +232,36 @@ impl RandomLog {
         }
         let status = InstrumentStatus::Trading;
         self.endings.push(SetInstrumentStatus { envelope, symbol, status }.into());
-        SetCalendar { envelope, symbol, entries }.into()
+        if self.random.one_in(2) {
+            return SetCalendar { envelope, symbol, entries }.into();
+        }
+        let calendar = self.in_time_zone(entries);
+        let enters_phase = self.random.one_in(2);
+        SetTradingCalendar { envelope, symbol, calendar, enters_phase }.into()
+    }
+
+    /// Moves the entries into a zone whose clock changes soon, and may add a closure for today.
+    fn in_time_zone(&mut self, entries: Calendar) -> TradingCalendar {
+        let mut calendar = TradingCalendar::weekly_in_utc(entries);
+        let random = &mut self.random;
+        let now = self.now / SECOND_NS;
+        let minutes: i16 = random.pick(&[0, -300, 330, 780, 1_081]);
+        let shift = i64::from(minutes) * 60;
+        calendar.offsets[0].minutes = minutes;
+        for entry in calendar.entries.iter_mut().filter(|entry| entry.weekdays != 0) {
+            entry.second = (i64::from(entry.second) + shift).rem_euclid(86_400) as u32;
+        }
+        let soon = random.pick(&[3, 100, 3_600]);
+        if !random.one_in(3) {
+            let from = (now + random.below(2 * soon) - soon / 2) as u32;
+            let minutes = minutes + random.pick(&[-60, -1, 1, 60]);
+            calendar.offsets[1] = UtcOffset { from, minutes };
+        }
+        if random.one_in(2) {
+            let close = (now + random.below(3 * soon)).saturating_add_signed(shift);
+            let second = if random.one_in(4) { 0 } else { (close % 86_400) as u32 };
+            calendar.closures[0] = Closure { day: (close / 86_400) as u16, second };
+        }
+        calendar
     }
 }

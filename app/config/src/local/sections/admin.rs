@@ -17,6 +17,12 @@ pub(super) const SETTINGS: &[Setting] = &[
         ),
     },
     Setting {
+        key: "admin.generate_token",
+        default: "false",
+        about: "Derives `admin.token` from `secret.key`, unless it is given. Commands read it from the data folder.",
+        value: Flag(|local| &mut local.generates_admin_token),
+    },
+    Setting {
         key: "admin.page_token",
         default: "",
         about: "Token for the [web UI](../operate/web-ui.md). It can trade for any account, halt \

@@ -1,7 +1,7 @@
 //! The `[data]` settings: data and runtime directories.
 
 use crate::local::setting::Setting;
-use crate::local::setting::Value::Text;
+use crate::local::setting::Value::{Flag, Text};
 use crate::local::values::path;
 
 pub(super) const SETTINGS: &[Setting] = &[
@@ -21,5 +21,11 @@ pub(super) const SETTINGS: &[Setting] = &[
             local.runtime_directory = (text != "auto").then_some(chosen);
             Some(())
         }),
+    },
+    Setting {
+        key: "data.private",
+        default: "false",
+        about: "Commands reach this exchange only if it is [named](commands.md#which-exchange). Test fixtures set it.",
+        value: Flag(|local| &mut local.is_private),
     },
 ];

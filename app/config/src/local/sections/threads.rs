@@ -9,11 +9,16 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "threads.cores",
         default: "",
-        about: "Cores to which the threads are pinned.",
+        about: "Cores to which the threads are [pinned](../operate/tuning.md#cores).",
         value: Text(
-            "a list of distinct core numbers of the operating system, 0 to 1023: the first for \
-             sequencer and replication, the second for the engine; empty: no pinning",
-            |local, text| cores(text).map(|cores| local.cores = cores),
+            "a list of distinct core numbers of the operating system, 0 to 1023: one for the \
+             engine, or one for sequencer and replication and a second for the engine; auto: one is \
+             chosen; empty: no pinning",
+            |local, text| {
+                local.chooses_core = text == "auto";
+                local.cores = if local.chooses_core { Vec::new() } else { cores(text)? };
+                Some(())
+            },
         ),
     },
     Setting {

@@ -74,7 +74,7 @@ pub(super) fn commission(views: &Views, call: &Call<'_>) -> QueryResult {
         json.object_field("standardCommission", |json| four_rates(json, rates));
         json.object_field("specialCommission", |json| four_rates(json, Rates::default()));
         json.object_field("taxCommission", |json| four_rates(json, Rates::default()));
-        discount(json, views.accounts.burns_bnb(account), &views.market, instrument.id);
+        discount(json, &views.accounts, account, &views.market, instrument.id);
     }))
 }
 

@@ -136,6 +136,21 @@ pub(super) fn trading_rules(choices: &mut Choices<'_>) -> TradingRules {
     rules
 }
 
+pub(super) fn trading_calendar(choices: &mut Choices<'_>) -> calendar::TradingCalendar {
+    let mut wanted = calendar::TradingCalendar::weekly_in_utc(calendar(choices));
+    let minutes = [0, 60, -300, 1_080, -1_080, i16::MIN];
+    wanted.offsets[0].minutes = choices.pick(&minutes);
+    if choices.byte() < 128 {
+        wanted.offsets[1].from = choices.extreme() as u32;
+        wanted.offsets[1].minutes = choices.pick(&minutes);
+    }
+    for closure in &mut wanted.closures[..choices.below(3)] {
+        closure.day = choices.extreme() as u16;
+        closure.second = choices.pick(&[0, 1, 46_800, 86_399, 86_400]);
+    }
+    wanted
+}
+
 pub(super) fn calendar(choices: &mut Choices<'_>) -> Calendar {
     let mut entries = [CalendarEntry::NONE; CALENDAR_ENTRIES_MAX];
     let used = choices.below(CALENDAR_ENTRIES_MAX + 1);

@@ -1,0 +1,113 @@
+//! An `[[instrument]]` table, which defines one spot symbol or several alike.
+
+use protocol::InstrumentDefinition;
+use protocol::calendar::TradingCalendar;
+use protocol::command::TradingRules;
+use protocol::futures::ContractDefinition;
+use protocol::instrument::{AssetName, Symbol};
+
+use super::filters::filters;
+use super::generated::Prices;
+use super::reader::{Item, Result, Section};
+use super::source::Source;
+use super::spot_options::{instrument_options, self_trade_prevention};
+use super::{calendar, generated, history, rules};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Instrument {
+    pub definition: InstrumentDefinition,
+    /// If false, the current status is kept. It is false if the file gives no status, or also gives a calendar.
+    pub status_given: bool,
+    /// `None` keeps the current rules.
+    pub trading: Option<TradingRules>,
+    /// `None` keeps the current calendar.
+    pub calendar: Option<TradingCalendar>,
+    /// A new instrument begins in the status that its calendar has at that time.
+    pub begins_in_phase: bool,
+    /// The seed of the synthetic history that the instrument gets when it is first defined.
+    pub history_seed: Option<u32>,
+    pub prices: Prices,
+    /// `None` for a spot symbol. The quote asset of a contract's definition is its wallet.
+    pub contract: Option<ContractDefinition>,
+    pub source: Source,
+}
+
+impl Instrument {
+    /// A spot symbol that has only its definition.
+    pub fn new(definition: InstrumentDefinition, source: Source) -> Instrument {
+        Instrument {
+            definition,
+            status_given: false,
+            trading: None,
+            calendar: None,
+            begins_in_phase: false,
+            history_seed: None,
+            prices: Prices::NotGiven,
+            contract: None,
+            source,
+        }
+    }
+}
+
+/// Returns the table's instruments, each with the value that names it.
+pub(crate) fn read<'r, 'd>(
+    table: &Section<'r, 'd>,
+    defaults: &Section<'r, 'd>,
+) -> Result<Vec<(Item<'r, 'd>, Instrument)>> {
+    let mut section = table.with_defaults(defaults);
+    let Some(list) = section.take("symbols") else {
+        let name = section.need("symbol", "\"BTCUSDT\"")?;
+        section.path = format!("instrument.{}", name.name::<32>()?);
+        let base = section.need("base", "\"BTC\"")?.noted(|item| item.name())?;
+        return Ok(vec![(name.clone(), instrument(section, name.name()?, base)?)]);
+    };
+    if let Some(single) = section.take("symbol").or(section.take("base")) {
+        let what =
+            format!("`{}` beside `symbols`, each of which is its own base asset", single.path);
+        return Err(single.error(what, "`symbols`, or `symbol` and `base`"));
+    }
+    let mut instruments = Vec::new();
+    for name in list.list("a list of symbols")? {
+        let symbol: Symbol = name.name()?;
+        let mut section = table.with_defaults(defaults);
+        section.take("symbols");
+        section.path = format!("instrument.{symbol}");
+        let read = instrument(section, symbol, name.name()?)?;
+        instruments.push((name, read));
+    }
+    Ok(instruments)
+}
+
+fn instrument(mut section: Section<'_, '_>, symbol: Symbol, base: AssetName) -> Result<Instrument> {
+    let source = section.source();
+    let quote_at = section.need("quote", "\"USDT\"")?;
+    let quote = quote_at.noted(|item| item.name())?;
+    if base == quote {
+        let what = format!("{quote} is the base and the quote of {symbol}");
+        return Err(quote_at.error(what, "two different assets"));
+    }
+    let mut definition = InstrumentDefinition::open(symbol, base, quote);
+    let status = section.take("status");
+    if let Some(item) = &status {
+        definition.status = item.noted(rules::status)?;
+    }
+    instrument_options(&mut section, &mut definition)?;
+    self_trade_prevention(&mut section, &mut definition)?;
+    filters(&mut section, &mut definition)?;
+    let trading =
+        section.take("trading").map(|item| rules::trading(item.section()?)).transpose()?;
+    let calendar = section.take("calendar").map(|item| calendar::read(&item)).transpose()?;
+    let history_seed = history::seed(&mut section, &definition)?;
+    let prices = generated::read(&mut section, &definition)?;
+    section.finish()?;
+    Ok(Instrument {
+        // With a calendar, the calendar controls the status from then on.
+        status_given: status.is_some() && calendar.is_none(),
+        begins_in_phase: status.is_none(),
+        trading,
+        calendar,
+        history_seed,
+        prices,
+        ..Instrument::new(definition, source)
+    })
+}

@@ -1,0 +1,129 @@
+//! Trading calendars. Each change is converted to UTC, whereas the engine converts its clock to local time. (§11, §37)
+
+use super::limits::check_calendar;
+use super::*;
+use protocol::calendar::{Closure, SetTradingCalendar, TradingCalendarSet, UtcOffset};
+
+const DAY_S: i128 = 86_400;
+/// A week, and a day for the offset.
+const DAYS_BACK: i128 = 9;
+
+impl Model {
+    pub(super) fn set_calendar(&mut self, command: &SetCalendar) -> CheckResult {
+        let calendar = TradingCalendar { entries: command.entries, ..TradingCalendar::NONE };
+        let instrument = self.replace_calendar(&command.symbol, &calendar)?;
+        self.emit(CalendarSet { instrument, entries: command.entries });
+        Ok(())
+    }
+
+    pub(super) fn set_trading_calendar(&mut self, command: &SetTradingCalendar) -> CheckResult {
+        if self.rules < 18 {
+            return Err(RejectReason::UnknownRules);
+        }
+        let id = self.replace_calendar(&command.symbol, &command.calendar)?;
+        self.emit(TradingCalendarSet { instrument: id, calendar: command.calendar });
+        self.last_tick.get_or_insert(self.now);
+        let Some(due) = self.status_by_calendar(id, i128::MIN) else { return Ok(()) };
+        let Instrument { definition, is_delisted, .. } = self.instrument(id);
+        let is_in_phase = definition.status == due
+            || due == InstrumentStatus::Trading
+                && definition.status == InstrumentStatus::VolatilityAuction;
+        if command.enters_phase && !is_delisted && !is_in_phase {
+            self.change_phase(id, due);
+        }
+        Ok(())
+    }
+
+    fn replace_calendar(
+        &mut self,
+        symbol: &instrument::Symbol,
+        calendar: &TradingCalendar,
+    ) -> Result<InstrumentId, RejectReason> {
+        let at = self.find_instrument(symbol).ok_or(RejectReason::UnknownInstrument)?;
+        self.check_spot(at)?;
+        check_calendar(&calendar.entries)?;
+        if !has_valid_zone_and_closures(calendar) {
+            return Err(RejectReason::InvalidDefinition);
+        }
+        let instrument = &mut self.instruments[at];
+        if instrument.calendar == *calendar {
+            return Err(RejectReason::NoChange);
+        }
+        instrument.calendar = *calendar;
+        Ok(instrument.id)
+    }
+
+    /// Returns the status of the latest change that came due after this time, in nanoseconds.
+    pub(super) fn status_by_calendar(
+        &self,
+        id: InstrumentId,
+        last: i128,
+    ) -> Option<InstrumentStatus> {
+        let calendar = &self.instrument(id).calendar;
+        if calendar.entries[0] == CalendarEntry::NONE {
+            return None;
+        }
+        let today = i128::from(self.now / DAY_NS);
+        let mut latest = None;
+        for day in today - DAYS_BACK..=today + 1 {
+            for (second, status) in changes_on(calendar, day) {
+                let moment = in_utc(calendar, day * DAY_S + second) * i128::from(SECOND_NS);
+                if last < moment && moment <= self.now.into() {
+                    latest = Some(status);
+                }
+            }
+        }
+        latest
+    }
+}
+
+/// The seconds of a local date at which the status changes, in their order.
+fn changes_on(calendar: &TradingCalendar, day: i128) -> Vec<(i128, InstrumentStatus)> {
+    // The first day of 1970 was a Thursday.
+    let weekday = (day + 3) % 7;
+    let entries = calendar.entries.iter().filter(|entry| entry.weekdays & (1 << weekday) != 0);
+    let mut changes = Vec::from_iter(entries.map(|entry| (i128::from(entry.second), entry.status)));
+    changes.sort_by_key(|(second, _)| *second);
+    let closure = calendar.closures.iter().find(|closure| i128::from(closure.day) == day);
+    let Some(close) = closure.map(|closure| i128::from(closure.second)) else { return changes };
+    let auction = changes.iter().rfind(|(_, status)| *status == InstrumentStatus::ClosingAuction);
+    let length = auction.and_then(|(begins, _)| {
+        let mut later = changes.iter().filter(|(second, _)| second >= begins);
+        let (ends, _) = later.find(|(_, status)| *status == InstrumentStatus::Closed)?;
+        Some(ends - begins)
+    });
+    let begins = (close - length.unwrap_or(0)).max(0);
+    changes.retain(|(second, _)| *second < begins);
+    changes.extend([(begins, InstrumentStatus::ClosingAuction), (close, InstrumentStatus::Closed)]);
+    changes
+}
+
+/// The first second at which the local clock shows this time or a later one.
+fn in_utc(calendar: &TradingCalendar, local: i128) -> i128 {
+    let offsets = used_offsets(calendar);
+    let moments = offsets.iter().enumerate().filter_map(|(index, offset)| {
+        let moment = (local - i128::from(offset.minutes) * 60).max(offset.from.into());
+        offsets.get(index + 1).is_none_or(|next| moment < next.from.into()).then_some(moment)
+    });
+    moments.min().expect("the last offset never ends")
+}
+
+fn used_offsets(calendar: &TradingCalendar) -> &[UtcOffset] {
+    let last = calendar.offsets.iter().rposition(|offset| *offset != UtcOffset::default());
+    &calendar.offsets[..=last.unwrap_or(0)]
+}
+
+fn has_valid_zone_and_closures(calendar: &TradingCalendar) -> bool {
+    let offsets = used_offsets(calendar);
+    let last = calendar.closures.iter().rposition(|closure| *closure != Closure::default());
+    let closures = &calendar.closures[..last.map_or(0, |last| last + 1)];
+    let has_entries = calendar.entries[0] != CalendarEntry::NONE;
+    (has_entries || *calendar == TradingCalendar::NONE)
+        && offsets[0].from == 0
+        && offsets.iter().all(|offset| (-1_080..=1_080).contains(&offset.minutes))
+        && offsets
+            .windows(2)
+            .all(|two| i128::from(two[1].from) - i128::from(two[0].from) >= 2 * DAY_S)
+        && closures.iter().all(|closure| closure.day > 0 && closure.second < 86_400)
+        && closures.windows(2).all(|two| two[0].day < two[1].day)
+}
