@@ -34,6 +34,7 @@ const OWN_CRATES: &[&str] = &[
     "gateway_core",
     "gateway_faults",
     "gateway_fix",
+    "inspect",
     "itch",
     "mirror",
     "node",

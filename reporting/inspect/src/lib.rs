@@ -4,6 +4,7 @@
 pub mod diff;
 pub mod explain;
 pub mod fault_hits;
+pub mod follow;
 pub mod lost;
 pub mod point_in_time;
 pub mod replay;
