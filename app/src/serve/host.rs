@@ -22,7 +22,9 @@ use protocol::command::AccountName;
 use protocol::{ApiKey, Sequence};
 use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
-use status::{ClusterState, CommandTimes, FanoutState, Promotion, SiteRole, SiteState};
+use status::{
+    ClusterState, CommandTimes, EnginePlacement, FanoutState, Promotion, SiteRole, SiteState,
+};
 use store::{CursorKind, Disk, descriptors};
 
 use super::itch_feed::ItchMetrics;
@@ -74,6 +76,18 @@ pub(super) fn with_node(
     })
 }
 
+/// Where the engine's thread may run now. `None` if the system does not tell.
+pub(super) fn engine_placement(node: &NodeHandle) -> Option<EnginePlacement> {
+    let thread = node.engine_thread()?;
+    let cores = platform::process::cores_of_thread(thread.id)?;
+    Some(EnginePlacement {
+        thread: thread.name,
+        thread_id: thread.id,
+        cores,
+        runs_inline: thread.runs_inline,
+    })
+}
+
 /// The host of views that are rebuilt while the node recovers.
 pub(super) fn without_node(sealer: Sealer) -> Arc<Host> {
     Arc::new(Host::without_node(Box::new(SecretKey(Arc::new(sealer)))))
@@ -122,6 +136,10 @@ impl NodeStatus for NodeMonitor {
         NodeState {
             is_running: self.node.is_running(),
             durability: self.durability.clone(),
+            engine: match &self.node {
+                NodeLink::InProcess(node) => engine_placement(node),
+                _ => None,
+            },
             cursors: vec![
                 cursor("appended", CursorKind::Appended),
                 cursor("committed", CursorKind::Committed),

@@ -2,11 +2,13 @@
 //! depends on the other.
 
 mod cluster;
+mod placement;
 mod publishers;
 mod site;
 mod times;
 
 pub use cluster::{ClusterState, MemberHealth, MemberReport, MemberState};
+pub use placement::EnginePlacement;
 pub use publishers::{FanoutState, ItchState};
 pub use site::{FollowState, Promotion, SiteRole, SiteState, StandbyState, Takeover};
 pub use times::CommandTimes;

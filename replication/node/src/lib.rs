@@ -42,7 +42,7 @@ pub use pipeline::hashing::EventsHash;
 pub use pipeline::idle::{IdleWaiter, WaitStrategy};
 pub use pipeline::ingest::Ingest;
 pub use pipeline::skips::Skips;
-pub use pipeline::stage::{OnPublished, SnapshotObserver, Threads};
+pub use pipeline::stage::{EngineThread, OnPublished, SnapshotObserver, Threads};
 pub use pipeline::threads::RunningNode;
 pub use pipeline::times::StageTimes;
 pub use recovery::command_log::begin_cluster;

@@ -334,6 +334,8 @@ pub enum ExplainError {
 pub struct NodeState {
     pub is_running: bool,
     pub durability: String,
+    /// `None` in a separate gateway, and on a system that does not tell it.
+    pub engine: Option<status::EnginePlacement>,
     /// Cursors: position in bytes and sequence of the last command.
     pub cursors: Vec<(&'static str, u64, u64)>,
     /// The free and total bytes of the data folder's file system.

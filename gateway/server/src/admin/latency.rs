@@ -8,6 +8,7 @@ use protocol::Stamp;
 
 use super::orders::order_id;
 use super::request::{Admin, AdminResult, find, object, rejection};
+use super::venue::write_engine_placement;
 
 impl Admin<'_> {
     /// Runs the query on a blocking thread. Returns its result and the current time, for converting its
@@ -38,7 +39,11 @@ impl Admin<'_> {
         };
         let (stats, now) = self.measured(query).await?;
         let stats = stats.ok_or_else(|| rejection(404, report::TOO_MANY))?;
-        Ok(object(|json| report::write_stats(json, &stats, now)))
+        let node = self.gateway.host.node.state();
+        Ok(object(|json| {
+            report::write_stats(json, &stats, now);
+            write_engine_placement(json, node.engine.as_ref());
+        }))
     }
 
     /// Returns when the request for an order passed each stage.

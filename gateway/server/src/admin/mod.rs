@@ -45,6 +45,7 @@ use protocol::TransferDirection;
 pub(crate) use request::send;
 use request::{Admin, AdminResult, rejection};
 pub(crate) use standby::write_site;
+pub(crate) use venue::write_engine_placement;
 
 /// A request from a throttled address waits at most this long for its token check.
 const THROTTLE_WAIT_MAX: Duration = Duration::from_secs(2);

@@ -2,12 +2,14 @@
 
 use gateway_core::calendar::settable_words;
 use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use protocol::command::{SetInstrumentStatus, SkipOrderIds};
 use protocol::futures::ALGO_ID_BASE;
 use protocol::instrument::Symbol;
 use protocol::rules::{RULES_STRICT_FUTURES, SKIPPED_ORDER_ID_MAX};
 use protocol::{Envelope, InstrumentStatus, OrderId};
 use serde::Deserialize;
+use status::EnginePlacement;
 
 use super::futures::write_contract;
 use super::request::{Admin, AdminResult, list, object, rejection};
@@ -24,6 +26,19 @@ struct OrderIds {
     next: String,
 }
 
+/// Writes where the matching engine runs. A gateway in a process of its own does not know it.
+pub(crate) fn write_engine_placement(json: &mut Json, placement: Option<&EnginePlacement>) {
+    let Some(placement) = placement else { return json.null_field("engine") };
+    json.object_field("engine", |json| {
+        json.flag_field("isPinned", placement.is_pinned());
+        json.array_field("cores", |json| {
+            placement.cores.iter().for_each(|core| json.number(*core as u64));
+        });
+        json.text_field("thread", placement.thread);
+        json.number_field("threadId", placement.thread_id);
+    });
+}
+
 impl Admin<'_> {
     pub(super) fn state(&self) -> AdminResult {
         let (clock_apart_ms, pending) =
@@ -33,6 +48,7 @@ impl Admin<'_> {
         Ok(object(|json| {
             json.flag_field("isRunning", node.is_running);
             json.text_field("durability", &node.durability);
+            write_engine_placement(json, node.engine.as_ref());
             json.time_field("serverTime", core.now());
             json.number_field("clockApartMs", clock_apart_ms);
             json.number_field("sequence", core.views.sequence.0);
@@ -68,6 +84,9 @@ impl Admin<'_> {
                 json.object(|json| {
                     json.text_field("symbol", instrument.definition.symbol.as_str());
                     json.text_field("status", instrument.definition.status.as_str());
+                    if !core.views.controls.calendar(instrument.id).used_entries().is_empty() {
+                        json.flag_field("hasCalendar", true);
+                    }
                     if let Some(path) = instrument.price_path().filter(|_| is_generating) {
                         json.decimal_field("generatedPrice", path.price(now));
                     }

@@ -9,7 +9,7 @@ use bus::Waker;
 use replication::NodeId;
 use store::{CursorKind, CursorsReader};
 
-use super::stage::{APPLY, FULL, HUNG, INGEST, MISSING, Requests};
+use super::stage::{APPLY, EngineThread, FULL, HUNG, INGEST, MISSING, Requests};
 use crate::cluster::health::Health;
 use crate::cluster::health::MISSING_SOURCES_MAX;
 use crate::cluster::status::{ClusterStatus, Request};
@@ -26,9 +26,15 @@ pub struct NodeHandle {
     pub cursors: CursorsReader,
     /// `None` for a single node.
     pub(super) cluster_status: Option<ClusterStatus>,
+    pub(super) engine_thread: Option<EngineThread>,
 }
 
 impl NodeHandle {
+    /// `None` on a system whose threads have no ids.
+    pub fn engine_thread(&self) -> Option<EngineThread> {
+        self.engine_thread
+    }
+
     /// The cluster as this node sees it. `None` for a single node.
     pub fn cluster_view(&self) -> Option<ClusterView> {
         self.cluster_status.as_ref().map(ClusterStatus::view)

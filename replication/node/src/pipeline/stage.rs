@@ -1,11 +1,11 @@
 //! A stage's thread: its core, the requests to it, and its notifications.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, bail};
 use bus::Waker;
 use engine::Engine;
 use store::SnapshotFacts;
@@ -51,7 +51,7 @@ pub struct Threads {
     /// One thread for all stages, for machines with few cores. Otherwise each stage has its own.
     pub is_fused: bool,
     pub waiting: WaitStrategy,
-    /// OS numbers of the cores to pin the stages to, in the order of the stages.
+    /// OS numbers of cores: one for the engine, or one for the first stage and a second for the engine.
     pub cores: Vec<usize>,
     /// Failing to pin a stage is an error, not a warning.
     pub strict_pinning: bool,
@@ -61,6 +61,37 @@ pub struct Threads {
     pub on_snapshot: Option<Arc<dyn SnapshotObserver>>,
     /// Where to record stage times. `None` if latency is not measured.
     pub times: Option<StageTimes>,
+}
+
+impl Threads {
+    pub(crate) fn engine_core(&self) -> Option<usize> {
+        self.cores.get(1).or(self.cores.first()).copied()
+    }
+
+    pub(crate) fn ingest_core(&self) -> Option<usize> {
+        self.cores.first().copied().filter(|_| self.cores.len() > 1)
+    }
+
+    /// Tries each core on a thread of its own, because an isolated core is available without being listed as allowed.
+    pub(crate) fn check_cores(&self) -> Result<()> {
+        for &core in self.cores.iter().filter(|_| self.strict_pinning) {
+            let tried = thread::spawn(move || platform::process::pin_thread(core)).join();
+            if let Ok(Err(cause)) = tried {
+                bail!("cannot pin a stage to core {core}; {cause}");
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The thread that runs the engine.
+#[derive(Debug, Clone, Copy)]
+pub struct EngineThread {
+    pub name: &'static str,
+    /// The kernel's id of the thread.
+    pub id: u32,
+    /// Producers may run the engine on their own threads too.
+    pub runs_inline: bool,
 }
 
 /// Flags shared between the stages and other threads.
@@ -89,14 +120,14 @@ pub(crate) struct Stage {
 impl Stage {
     pub(crate) fn new(
         name: &'static str,
-        number: usize,
+        core: Option<usize>,
         threads: &Threads,
         waker: &Waker,
         requests: &Arc<Requests>,
     ) -> Stage {
         Stage {
             name,
-            core: threads.cores.get(number).copied(),
+            core,
             strict_pinning: threads.strict_pinning,
             waiting: threads.waiting,
             waker: waker.clone(),
@@ -148,14 +179,27 @@ impl Stage {
         self,
         run: impl FnOnce(&Stage) -> Result<T> + Send + 'static,
     ) -> Result<JoinHandle<Result<T>>> {
+        self.spawn_with_id(run).map(|(handle, _)| handle)
+    }
+
+    /// Returns once the thread is pinned, with the kernel's id of it if the system has one.
+    pub(crate) fn spawn_with_id<T: Send + 'static>(
+        self,
+        run: impl FnOnce(&Stage) -> Result<T> + Send + 'static,
+    ) -> Result<(JoinHandle<Result<T>>, Option<u32>)> {
+        let (send_id, id) = mpsc::channel();
         let thread = thread::Builder::new().name(self.name.to_owned());
         let run = move || {
             self.waker.adopt_current_thread();
-            let outcome = self.pin().and_then(|()| run(&self));
+            let pinned = self.pin();
+            // The receiver waits until this arrives.
+            let _ = send_id.send(platform::process::thread_id());
+            let outcome = pinned.and_then(|()| run(&self));
             self.requests.ended.store(true, Ordering::Release);
             outcome
         };
-        thread.spawn(run).context("cannot start a thread")
+        let handle = thread.spawn(run).context("cannot start a thread")?;
+        Ok((handle, id.recv().ok().flatten()))
     }
 
     fn pin(&self) -> Result<()> {

@@ -17,7 +17,7 @@ use super::handle::NodeHandle;
 use super::idle::IdleWaiter;
 use super::ingest::Ingest;
 use super::snapshot_thread::SnapshotThread;
-use super::stage::{APPLY, INGEST, PARK_TIMEOUT, Requests, Stage, Threads};
+use super::stage::{APPLY, EngineThread, INGEST, PARK_TIMEOUT, Requests, Stage, Threads};
 use super::watchdog;
 use crate::cluster::snapshot_transfer::{SnapshotSender, SnapshotSource};
 use crate::cluster::status::ClusterStatus;
@@ -33,6 +33,7 @@ pub struct RunningNode {
     requests: Arc<Requests>,
     cursors: CursorsReader,
     stages: Option<Stages>,
+    engine_thread: Option<EngineThread>,
     /// The background thread that takes snapshots.
     snapshots: Option<JoinHandle<Result<()>>>,
     watchdog: JoinHandle<Result<()>>,
@@ -49,6 +50,7 @@ enum Stages {
 impl RunningNode {
     /// Starts the stages of a node.
     pub fn start(node: Node, threads: &Threads) -> Result<RunningNode> {
+        threads.check_cores()?;
         let Node { mut ingest, mut apply, shared } = node;
         let cluster_status = ingest.links().is_some().then(ClusterStatus::default);
         let (waker, [apply_waker, snapshot_waker]) = (ingest.waker(), <[Waker; 2]>::default());
@@ -79,25 +81,32 @@ impl RunningNode {
         }
         let snapshot_engine = SnapshotEngine::new(apply.snapshot_writer().clone());
         // A cluster member must send its messages on time, however long execution takes.
-        let stages = if threads.is_fused && ingest.links().is_none() {
-            let stage = Stage::new(thread_names::NODE, 0, threads, &waker, &requests);
+        let (stages, engine_thread) = if threads.is_fused && ingest.links().is_none() {
+            let name = thread_names::NODE;
+            let stage = Stage::new(name, threads.engine_core(), threads, &waker, &requests);
             let fused = FusedStages::new(ingest, apply, stage.clone());
             // A producer never waits for a sync, and an engine that is pinned stays on its core.
-            if shared.durability != Durability::Sync && threads.cores.is_empty() {
+            let runs_inline = shared.durability != Durability::Sync && threads.cores.is_empty();
+            if runs_inline {
                 waker.set_inline_runner(&fused);
             }
-            Stages::Fused(stage.spawn(move |_| fused.run())?)
+            let (thread, id) = stage.spawn_with_id(move |_| fused.run())?;
+            (Stages::Fused(thread), id.map(|id| EngineThread { name, id, runs_inline }))
         } else {
             if threads.is_fused {
                 ingest.enable_batch_delay();
             }
-            let first = Stage::new("ingest", 0, threads, &waker, &requests);
-            let second = Stage::new("apply", 1, threads, &apply_waker, &requests);
+            let first = Stage::new("ingest", threads.ingest_core(), threads, &waker, &requests);
+            let name = "apply";
+            let second = Stage::new(name, threads.engine_core(), threads, &apply_waker, &requests);
             let wake_apply = apply_waker.clone();
             let (seen, yields) = (cursors.clone(), threads.is_fused);
-            Stages::Separate(
-                first.spawn(move |stage| run_ingest(ingest, stage, &wake_apply))?,
-                second.spawn(move |stage| run_apply(apply, stage, &seen, yields))?,
+            let first = first.spawn(move |stage| run_ingest(ingest, stage, &wake_apply))?;
+            let (second, id) =
+                second.spawn_with_id(move |stage| run_apply(apply, stage, &seen, yields))?;
+            (
+                Stages::Separate(first, second),
+                id.map(|id| EngineThread { name, id, runs_inline: false }),
             )
         };
         let background = Stage::background("snapshot", &snapshot_waker, &requests);
@@ -121,6 +130,7 @@ impl RunningNode {
             requests,
             cursors,
             stages: Some(stages),
+            engine_thread,
             snapshots,
             watchdog,
             folder_watch: FolderWatch::new(&shared),
@@ -148,6 +158,7 @@ impl RunningNode {
             snapshot_waker: self.snapshot_waker.clone(),
             cursors: self.cursors.clone(),
             cluster_status: self.cluster_status.clone(),
+            engine_thread: self.engine_thread,
         }
     }
 

@@ -6,6 +6,7 @@
       properties:
         isRunning: { type: boolean }
         durability: { type: string }
+        engine: { $ref: "#/components/schemas/Engine" }
         demoFolder: { type: string, description: The folder with a demo's demo.env. }
         serverTime: { $ref: "#/components/schemas/Time" }
         clockApartMs: { type: integer, description: How far log time is ahead of the clock }
@@ -16,6 +17,15 @@
         cursors: { $ref: "#/components/schemas/Cursors" }
         connections: { type: integer, description: "Open WebSockets" }
         pending: { type: integer, description: "Requests that await a response" }
+    Engine:
+      description: Where the matching engine runs, as the kernel reports it. Null in a gateway that is a process of its own.
+      type: [object, "null"]
+      required: [isPinned, cores, thread, threadId]
+      properties:
+        isPinned: { type: boolean }
+        cores: { type: array, items: { type: integer }, description: The cores that its thread may use }
+        thread: { type: string }
+        threadId: { type: integer }
     StateHash:
       description: The newest hash in the event log. A replay up to that sequence gives the same one.
       type: object
@@ -290,6 +300,7 @@
       properties:
         symbol: { $ref: "#/components/schemas/Symbol" }
         status: { type: string }
+        hasCalendar: { type: boolean, description: Left out if it has none }
         generatedPrice: { $ref: "#/components/schemas/Decimal" }
         contract: { $ref: "#/components/schemas/AdminContract" }
     RequestLog:
@@ -510,8 +521,13 @@
       required: [entries]
       properties:
         entries: { type: array, items: { $ref: "#/components/schemas/CalendarEntry" } }
+        timeZone: { type: string, description: "As in `America/New_York`; default: UTC" }
+        holidays: { type: array, items: { type: string }, description: "Dates, as in `2027-12-24`" }
+        earlyCloses:
+          type: array
+          items: { type: object, required: [date, time], properties: { date: { type: string }, time: { type: string } } }
     CalendarEntry:
-      description: "`days` takes `mon` to `sun`, ranges and lists; `time` is UTC."
+      description: "`days` takes `mon` to `sun`, ranges and lists; `time` is in the calendar's time zone."
       type: object
       required: [days, time, status]
       properties:

@@ -366,6 +366,7 @@
       required: [since, leftOut, "1s", "10s", "1m", start]
       properties:
         since: { $ref: "#/components/schemas/Time" }
+        engine: { type: [object, "null"], description: "Only in the admin API: as in `GET /admin/v1/state`" }
         leftOut: { type: integer, description: "Requests that were not timed. Rates and bursts count them too" }
         "1s": { $ref: "#/components/schemas/Window" }
         "10s": { $ref: "#/components/schemas/Window" }
