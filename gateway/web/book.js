@@ -109,5 +109,6 @@ for (const event of /** @type {const} */ (['symbol', 'state'])) {
   on(event, () => describe().catch(() => (described = '')));
 }
 on('symbol', () => draw(drawBook));
+on('last', () => draw(drawBook));
 on('orders', () => draw(drawBook));
 on('size', () => draw(drawBook));

@@ -18,7 +18,7 @@ import {
   throttle,
 } from './base.js';
 import { INTERVALS, candles, chooseInterval, fills, intervalMs } from './candles.js';
-import { instrument } from './market.js';
+import { M, instrument } from './market.js';
 import { open } from './orders.js';
 import { S } from './net.js';
 
@@ -74,7 +74,7 @@ function drawChart() {
   const plot = plotOf(context, candles, width - AXIS.right, height - AXIS.bottom);
   const markers = markersOf(plot.shown);
   drawVolumes(plot);
-  drawPrices(plot, candles.at(-1)?.close ?? 0);
+  drawPrices(plot, Number(M.last) || (candles.at(-1)?.close ?? 0));
   drawTimes(plot);
   drawCandles(plot);
   drawLevels(plot);
@@ -375,4 +375,5 @@ const soon = throttle(drawChart, 100);
 on('chart', soon);
 on('orders', soon);
 on('margin', soon);
+on('last', () => draw(drawChart));
 on('size', () => draw(drawChart));

@@ -31,6 +31,7 @@ const stack = h(
   STAGES.map(([, name]) => h('i', { title: name })),
 );
 const none = h('p', { class: 'hint' });
+const engine = h('p', { class: 'hint', id: 'engine' });
 const plot = h('canvas', { role: 'img', 'aria-label': 'Browser round trips in the last two minutes' });
 
 export function openLatency() {
@@ -51,6 +52,7 @@ export function openLatency() {
     stack,
     none,
     table(),
+    engine,
     h('h3', {}, 'Browser round-trip time, one request per second'),
     h('div', { class: 'trips' }, plot),
   );
@@ -134,6 +136,13 @@ function drawLatency() {
   context.fillText(`${last.toFixed(1)} ms`, 0, 6);
 }
 
+on('state', () => {
+  const placement = S.state?.engine;
+  if (!placement) return set(engine, '');
+  const { isPinned, cores, thread, threadId } = placement;
+  const where = isPinned ? `is pinned to core ${cores[0]}` : 'is not pinned; outcry serve --pin pins it';
+  set(engine, `The matching engine (thread ${thread}, id ${threadId}) ${where}.`);
+});
 on('roundTrip', () => draw(drawLatency));
 on('latency', (payload) => {
   times = payload['10s'];

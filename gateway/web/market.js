@@ -14,7 +14,6 @@ import {
   setAttr,
   signed,
   size,
-  throttle,
 } from './base.js';
 import { S, admin, get } from './net.js';
 
@@ -26,6 +25,8 @@ export const M = {
   book: null,
   /** @type {Trade[]} the newest first */
   trades: [],
+  /** @type {Trade[]} `trades` as of `last` */
+  shownTrades: [],
   last: '',
   /** @type {Map<string, Ticker>} */
   tickers: new Map(),
@@ -113,7 +114,7 @@ export function choose(symbol) {
   sessionStorage.setItem('symbol', symbol);
   for (const [name, tab] of tabs) setAttr(tab.button, 'aria-pressed', name === symbol);
   if (isOther) {
-    Object.assign(M, { book: null, trades: [], last: '' });
+    Object.assign(M, { book: null, trades: [], shownTrades: [], last: '' });
     forgetTradeIds();
     times.length = 0;
     void loadTrades();
@@ -122,6 +123,7 @@ export function choose(symbol) {
   // The event ends a search, which moves the tabs.
   tabs.get(symbol)?.button.scrollIntoView?.({ block: 'nearest', inline: 'nearest' });
   drawPhase();
+  drawOpening();
   draw(drawPrice);
   draw(drawTrades);
 }
@@ -154,9 +156,7 @@ export async function loadTrades(isPoll = S.isPolling) {
     // The stream may have sent newer trades while the response was on its way.
     const newer = M.trades.filter((it) => !shown.has(it) && it.id > (loaded[0]?.id ?? 0));
     M.trades = [...newer, ...loaded].slice(0, TRADES_KEPT);
-    M.last = M.trades[0]?.price ?? '';
-    draw(drawTrades);
-    draw(drawPrice);
+    showLastTrade();
   } catch {
     // It is loaded again after reconnecting.
   }
@@ -173,6 +173,15 @@ on('frozen', (is) => !is && void loadTrades());
  */
 function storeTicker(symbol, ticker) {
   M.tickers.set(symbol, ticker);
+  // The selected symbol has newer prices than its ticker.
+  if (symbol !== S.symbol) drawTab(symbol, ticker);
+}
+
+/**
+ * @param {string} symbol
+ * @param {Ticker} ticker
+ */
+function drawTab(symbol, ticker) {
   const tab = tabs.get(symbol);
   const has = Number(ticker.last) > 0;
   set(tab?.last, has ? grouped(ticker.last, instrument(symbol).price) : 'no trades yet');
@@ -224,6 +233,7 @@ function drawPrice() {
   const latest = M.last || (Number(day?.last) ? day?.last : '');
   const ticker = day && latest ? { ...day, last: latest } : undefined;
   const last = latest && exact(latest, price);
+  if (day) drawTab(S.symbol, ticker ?? day);
   set($('last'), last || '\u2013');
   set($('change'), ticker ? percent(ticker) : day ? 'no trades yet' : '');
   const rise = ticker ? Number(moved(ticker).toFixed(2)) : 0;
@@ -246,7 +256,7 @@ const STATUSES = {
   HALT: ['Halted', 'orders stay open and can be canceled'],
   CANCEL_ONLY: ['Cancel only', 'orders stay open and can be canceled'],
   BREAK: ['Break', 'orders stay open'],
-  CLOSED: ['Closed', 'until the next opening auction'],
+  CLOSED: ['Closed', 'orders stay open and can be canceled'],
   OPENING_AUCTION: ['Auction', 'orders are collected'],
   CLOSING_AUCTION: ['Auction', 'orders are collected'],
   VOLATILITY_AUCTION: ['Auction', 'the price moved too far'],
@@ -262,8 +272,15 @@ on('state', () => {
   const before = instrument().status;
   readStatuses();
   if (instrument().status !== before) drawPhase();
+  drawOpening();
 });
 on('who', () => drawPhase());
+
+function drawOpening() {
+  const { status, opens } = S.state?.statuses.find((it) => it.symbol === S.symbol) ?? {};
+  $('opening').hidden = !opens && status !== 'CLOSED';
+  set($('opening-time'), opens ? `Trading opens ${opens}.` : 'The market is closed.');
+}
 
 let phase = '';
 
@@ -272,6 +289,8 @@ function drawPhase() {
   const [name, meaning] = STATUSES[status] ?? [status, ''];
   const isTrading = status === 'TRADING';
   if (phase === (phase = status + S.isOperator)) return;
+  const isBeforeOpening = status === 'CLOSED' || status === 'OPENING_AUCTION';
+  const action = isTrading ? 'Halt' : isBeforeOpening ? 'Open now' : 'Resume';
   const toggleHalt = async () => {
     const body = { status: isTrading ? 'HALT' : 'TRADING' };
     const response = admin(`instruments/${S.symbol}/status`, { method: 'PUT', body });
@@ -282,7 +301,7 @@ function drawPhase() {
     h('span', { class: 'dim wide' }, meaning),
     h('span', { class: 'state', 'data-state': isTrading ? 'ok' : 'warn' }, h('i'), name),
     S.isOperator &&
-      h('button', { class: 'small', id: 'halt', onclick: toggleHalt }, isTrading ? 'Halt' : 'Resume'),
+      h('button', { class: 'small', id: 'halt', onclick: toggleHalt }, action),
   );
   emit('orders', null);
 }
@@ -304,7 +323,7 @@ function drawTrades() {
   }
   const { price, quantity } = instrument();
   rows.forEach((row, index) => {
-    const trade = M.trades[index];
+    const trade = M.shownTrades[index];
     const [first, second, third] = row.children;
     set(first, trade ? exact(trade.price, price) : '');
     set(second, trade ? exact(trade.quantity, quantity) : '');
@@ -313,7 +332,24 @@ function drawTrades() {
   });
 }
 
-const drawTradesSoon = throttle(drawTrades, 100);
+/** All panels take the new price in the same frame, so the page never shows two last prices. */
+function showLastTrade() {
+  M.last = M.trades[0]?.price ?? '';
+  M.shownTrades = [...M.trades];
+  draw(drawTrades);
+  draw(drawPrice);
+  emit('last', null);
+}
+
+let showTimer = 0;
+
+function showLastTradeSoon() {
+  showTimer ||= setTimeout(() => {
+    showTimer = 0;
+    showLastTrade();
+  }, 100);
+}
+
 on('size', () => draw(drawTrades));
 
 on('trade', ({ t: id, p: price, q: quantity, T: time, m: isSell }) => {
@@ -321,10 +357,8 @@ on('trade', ({ t: id, p: price, q: quantity, T: time, m: isSell }) => {
   if (S.isFrozen || id <= (M.trades[0]?.id ?? 0)) return;
   M.trades.unshift({ id, price, quantity, time, isSell });
   M.trades.length = Math.min(M.trades.length, TRADES_KEPT);
-  M.last = price;
   times.push(performance.now());
-  drawTradesSoon();
-  draw(drawPrice);
+  showLastTradeSoon();
 });
 
 setInterval(() => {

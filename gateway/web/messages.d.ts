@@ -205,7 +205,9 @@ interface State {
   sequence: number;
   /** Commands in each 100 ms up to `E`. */
   executed: number[];
-  statuses: { symbol: string; status: string }[];
+  statuses: { symbol: string; status: string; opens?: string }[];
+  /** Null if the engine is in another process. */
+  engine: { isPinned: boolean; cores: number[]; thread: string; threadId: number } | null;
   node?: number;
   term?: number;
   nodes?: ClusterNode[];
@@ -279,6 +281,8 @@ interface Events {
   /** The user clicked a price in the order book. */
   price: string;
   roundTrip: null;
+  /** The last price has changed. */
+  last: null;
   /** A message of `!latency`. */
   latency: any;
 }

@@ -6,14 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use binance_api::Api;
+use gateway_core::calendar::opening_text;
 use gateway_core::json::Json;
 use gateway_core::options::Options;
 use gateway_core::state::{Host, ViewCore};
 use gateway_faults::Faults;
 use protocol::{InstrumentStatus, Record, Stamp, command::Tick};
-use status::{ClusterState, MemberState, SiteRole};
+use status::{ClusterState, EnginePlacement, MemberState, SiteRole};
 
-use crate::admin::write_site;
+use crate::admin::{write_engine_placement, write_site};
 
 /// The sampling interval. Each sample counts the commands since the previous one.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -94,6 +95,14 @@ struct Change {
     pause: Option<Duration>,
 }
 
+#[derive(Debug, PartialEq, Eq)]
+struct NotTrading {
+    symbol: String,
+    status: InstrumentStatus,
+    /// When its calendar begins trading, as text.
+    opens: Option<String>,
+}
+
 #[derive(Debug, Default)]
 struct Watch {
     /// The number of commands executed up to the last sample.
@@ -104,7 +113,9 @@ struct Watch {
     roles: Vec<(u32, Role)>,
     changes: VecDeque<Change>,
     /// Instruments that do not trade.
-    statuses: Vec<(String, InstrumentStatus)>,
+    statuses: Vec<NotTrading>,
+    /// It is read from the kernel, so only when the status is published.
+    engine: Option<EnginePlacement>,
     /// The clock of a recorded market, as JSON.
     clock: Option<String>,
     /// The number of fault rules in force; `None` if fault injection is off.
@@ -134,6 +145,7 @@ impl Watch {
         self.samples += 1;
         if has_changed || is_new || self.samples >= QUIET_SAMPLES {
             self.samples = 0;
+            self.engine = spot.gateway.host.node.state().engine;
             let sequence = core.views.sequence.0;
             spot.streams.market.lock().publish_state(|json| {
                 json.object(|json| {
@@ -174,10 +186,22 @@ impl Watch {
 
     /// Returns `true` if an instrument's status has changed.
     fn read_statuses(&mut self, core: &ViewCore) -> bool {
-        let definitions = core.views.market.all_instruments().map(|it| &it.definition);
-        let definitions =
-            definitions.filter(|it| it.status != InstrumentStatus::Trading).take(STATUSES_MAX);
-        let statuses: Vec<_> = definitions.map(|it| (it.symbol.to_string(), it.status)).collect();
+        let instruments = core.views.market.all_instruments();
+        let instruments =
+            instruments.filter(|it| it.definition.status != InstrumentStatus::Trading);
+        let mut statuses = Vec::new();
+        for instrument in instruments.take(STATUSES_MAX) {
+            let status = instrument.definition.status;
+            let calendar = core.views.controls.calendar(instrument.id);
+            let is_before_opening =
+                matches!(status, InstrumentStatus::Closed | InstrumentStatus::OpeningAuction);
+            let opens = if is_before_opening { opening_text(calendar, core.now()) } else { None };
+            statuses.push(NotTrading {
+                symbol: instrument.definition.symbol.to_string(),
+                status,
+                opens,
+            });
+        }
         let has_changed = self.statuses != statuses;
         self.statuses = statuses;
         has_changed
@@ -195,13 +219,17 @@ impl Watch {
         json.number_field("sequence", sequence);
         json.array_field("executed", |json| self.counts.iter().for_each(|it| json.number(*it)));
         json.array_field("statuses", |json| {
-            for (symbol, status) in &self.statuses {
+            for NotTrading { symbol, status, opens } in &self.statuses {
                 json.object(|json| {
                     json.text_field("symbol", symbol);
                     json.text_field("status", status.as_str());
+                    if let Some(opens) = opens {
+                        json.text_field("opens", opens);
+                    }
                 });
             }
         });
+        write_engine_placement(json, self.engine.as_ref());
         self.clock.iter().for_each(|clock| json.raw_field("clock", clock));
         if let Some(active) = self.active_faults {
             json.object_field("faults", |json| json.number_field("active", active));

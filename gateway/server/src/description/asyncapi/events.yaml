@@ -367,7 +367,8 @@ components:
         E: { $ref: "#/components/schemas/Time" }
         sequence: { type: integer }
         executed: { type: array, items: { type: integer } }
-        statuses: { type: array, items: { type: object }, description: "`symbol` and `status` of up to 1,000 symbols that do not trade" }
+        statuses: { type: array, items: { type: object }, description: "`symbol` and `status` of up to 1,000 symbols that do not trade; `opens` says when a closed one opens" }
+        engine: { type: [object, "null"], description: "As in `GET /admin/v1/state`" }
         clock: { $ref: "#/components/schemas/Clock" }
         faults: { type: object, required: [active], properties: { active: { type: integer } } }
         node: { type: integer }
