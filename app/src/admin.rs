@@ -10,24 +10,31 @@ use serde_json::{Value, json};
 use crate::arguments::Settings;
 use crate::contact::AdminClient;
 use crate::standby::promotion_text;
+use crate::which_exchange::{Purpose, Role};
+
+const CHANGE: Purpose = Purpose::Change(Role::Cluster);
 
 /// Prints one line per node, and then what the loss of one more node would mean.
 pub fn cluster_status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
-    let state = AdminClient::of(settings)?.request("GET", "cluster", &Value::Null)?;
+    let state = AdminClient::of(settings, Purpose::Watch(Role::Cluster))?.request(
+        "GET",
+        "cluster",
+        &Value::Null,
+    )?;
     Ok(write!(out, "{}", status_text(&state))?)
 }
 
 /// Hands the leadership over, and returns when it has moved.
 pub fn lead(settings: &Settings, node: u8, out: &mut dyn Write) -> Result<()> {
     let body = json!({ "node": node });
-    let state = AdminClient::of(settings)?.post_to_leader("cluster/leader", &body)?;
+    let state = AdminClient::of(settings, CHANGE)?.post_to_leader("cluster/leader", &body)?;
     Ok(writeln!(out, "node {} leads, term {}", state["leader"], state["term"])?)
 }
 
 /// Removes a node from the cluster, and prints the remaining nodes.
 pub fn remove(settings: &Settings, node: u8, out: &mut dyn Write) -> Result<()> {
     let body = json!({ "node": node });
-    let state = AdminClient::of(settings)?.post_to_leader("cluster/remove", &body)?;
+    let state = AdminClient::of(settings, CHANGE)?.post_to_leader("cluster/remove", &body)?;
     Ok(write!(
         out,
         "node {node} is removed
@@ -38,7 +45,7 @@ pub fn remove(settings: &Settings, node: u8, out: &mut dyn Write) -> Result<()> 
 
 /// Prints where each node's log ends, and recovers the cluster from the longest log.
 pub fn recover(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<()> {
-    let contact = AdminClient::of(settings)?;
+    let contact = AdminClient::of(settings, CHANGE)?;
     for member in members(&contact.request("GET", "cluster", &Value::Null)?) {
         let (node, last) = (&member["node"], &member["lastFrame"]);
         match last.is_null() {
@@ -66,7 +73,7 @@ pub fn recover(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<
 /// Writes the decision to skip a command to the log.
 pub fn skip(settings: &Settings, sequence: u64, out: &mut dyn Write) -> Result<()> {
     let body = json!({ "sequence": sequence });
-    AdminClient::of(settings)?.request("POST", "cluster/skip", &body)?;
+    AdminClient::of(settings, CHANGE)?.request("POST", "cluster/skip", &body)?;
     Ok(writeln!(out, "command {sequence} is skipped, and the engine goes on")?)
 }
 

@@ -16,9 +16,6 @@ use drill::{DrillBot, Failover};
 
 pub(crate) const DEFAULT_SEED: u64 = 7;
 
-/// The file to which `cluster --demo` writes its addresses and keys.
-pub(crate) const CLUSTER_DEMO_ENV: &str = "./outcry-cluster/demo.env";
-
 #[derive(Debug, Clone, Args)]
 #[command(mut_arg("data", |it| it.help("Data folder of a running exchange; default: a temporary demo")))]
 #[command(mut_group("AccountFlags", |group| group.conflicts_with_all(["data", "url"])))]
@@ -109,6 +106,11 @@ pub struct Serve {
     /// Start a demo exchange: 20 pairs and 7 contracts with generated prices, and two accounts with API keys
     #[arg(long)]
     pub demo: bool,
+    /// Start a stock exchange from ./stocks.toml, which is written if it is missing: 100 stocks, trading hours and FIX
+    #[arg(long, conflicts_with_all = ["demo", "config"])]
+    pub stocks: bool,
+    #[command(flatten)]
+    pub pin: Pin,
     /// Run the demo without its bots, so that only your orders move the market
     #[arg(long, requires = "demo")]
     pub no_bots: bool,
@@ -134,6 +136,13 @@ pub struct Serve {
     pub account: AccountFlags,
 }
 
+#[derive(Debug, Clone, Copy, Default, Args)]
+pub struct Pin {
+    /// Pin the matching engine to this core, or to one that is chosen for it
+    #[arg(long = "pin", value_name = "CORE", num_args = 0..=1)]
+    pub core: Option<Option<u16>>,
+}
+
 #[derive(Debug, Subcommand)]
 pub enum Run {
     /// Run sequencer, replication and matching engine; gateways and co-located clients attach to it
@@ -154,6 +163,8 @@ pub struct RunNode {
     /// keys to demo.env
     #[arg(long)]
     pub demo: bool,
+    #[command(flatten)]
+    pub pin: Pin,
     /// Write this file when the node accepts commands: {"pid":…}
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub ready_file: Option<PathBuf>,
@@ -163,6 +174,7 @@ pub struct RunNode {
 }
 
 #[derive(Debug, Args)]
+#[command(mut_arg("core", |flag| flag.hide(true)))]
 pub struct RunGateway {
     #[command(flatten)]
     pub serve: Serve,
@@ -288,13 +300,15 @@ pub enum Drill {
 
 #[derive(Debug, Args)]
 pub struct Load {
-    /// File with addresses and API keys: the `demo.env` of a running `serve --demo`; default: that of
-    /// the running demo
+    /// File with the addresses and the admin token: `demo.env` or `exchange.env` of a data folder
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub env: Option<PathBuf>,
-    /// Folder of a running demo, in place of --env
+    /// Data folder of a running exchange, in place of --env
     #[arg(long, value_name = "DIR", value_parser = path_parser(), conflicts_with = "env")]
     pub data: Option<PathBuf>,
+    /// Configuration file of a running exchange, in place of --env
+    #[arg(long, value_name = "FILE", value_parser = path_parser(), conflicts_with = "env")]
+    pub config: Option<PathBuf>,
     /// API through which the orders are sent: `sbe` is the WebSocket API with responses in SBE; `fix` and
     /// `fix-sbe` use FIX_OE of that file
     #[arg(long, default_value = "websocket", value_parser = ["websocket", "sbe", "fix", "fix-sbe"])]
@@ -346,7 +360,7 @@ pub struct Load {
 
 #[derive(Debug, Args)]
 pub struct Top {
-    /// URL of the exchange, as http://HOST:PORT or https://HOST:PORT; default: the one in the --env file
+    /// URL of the exchange, as http://HOST:PORT or https://HOST:PORT; default: that of the working folder's exchange
     #[arg(long)]
     pub url: Option<String>,
     #[command(flatten)]
@@ -354,13 +368,16 @@ pub struct Top {
     /// Print in one line whether the exchange is ready; exit with 1 if it is not
     #[arg(long)]
     pub ready: bool,
-    /// demo.env file with the address and admin token; default: that of the running demo.
+    /// File with the address and the admin token: `demo.env` or `exchange.env` of a data folder.
     /// Without one, the token is read from OUTCRY_ADMIN_TOKEN
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub env: Option<PathBuf>,
-    /// Folder of a running demo, in place of --env
+    /// Data folder of a running exchange, in place of --env
     #[arg(long, value_name = "DIR", value_parser = path_parser(), conflicts_with = "env")]
     pub data: Option<PathBuf>,
+    /// Configuration file of a running exchange, in place of --env
+    #[arg(long, value_name = "FILE", value_parser = path_parser(), conflicts_with = "env")]
+    pub config: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

@@ -79,10 +79,12 @@ pub enum Command {
     Certify(certify::Certify),
     /// Show your bot's requests and their responses as they happen
     Requests(steer::Requests),
-    /// Move a price of the running demo
+    /// Move a price of the running exchange
     Move(steer::Move),
     /// Add funds to an account of the running exchange
     Deposit(steer::Deposit),
+    /// Open, close or halt the market of the running exchange, or begin an auction
+    Phase(steer::Phase),
     /// Add or remove a fault in the running exchange
     #[command(subcommand)]
     Fault(steer::Fault),
@@ -121,22 +123,10 @@ pub enum Command {
     /// Receive or export the order-by-order feed in NASDAQ's ITCH format
     #[command(subcommand)]
     Itch(crate::itch::args::Itch),
-    /// Replay the command log and print its commands, events and hashes
+    /// Replay the command log, or follow the events of a running exchange
     ///
     /// DATA may be an archive created by `bundle`.
-    Replay {
-        #[command(flatten)]
-        data: DataFolder,
-        /// Stop at this sequence number, or at the last command up to this UTC time
-        #[arg(long, value_name = "SEQ|TIME")]
-        to: Option<PointInTime>,
-        /// Print every command in full with its events, as a story file that can be run as a test
-        #[arg(long, conflicts_with = "quiet")]
-        story: bool,
-        /// Print only the final sequence number and hashes
-        #[arg(long)]
-        quiet: bool,
-    },
+    Replay(crate::replay::Replay),
     /// Show order books, balances and open orders at any point in time
     ///
     /// DATA may be an archive created by `bundle`.
@@ -255,9 +245,9 @@ pub enum Command {
         #[arg(long)]
         clock: bool,
     },
-    /// Free the shared memory left over from deleted data folders
+    /// Free what deleted data folders and killed commands have left behind
     ///
-    /// The exchange also does this automatically when it starts.
+    /// That is shared memory, and the temporary folders of drills, backtests and `certify`.
     Clean {
         /// Directory that contains the runtime folders
         #[arg(long, value_name = "DIR", default_value_os_t = platform::shared_memory(), value_parser = path_parser())]
@@ -323,7 +313,12 @@ mod tests {
         let words = Vec::from_iter(line.split(' ').map(str::to_owned));
         let error = Cli::try_parse_from(&words).unwrap_err();
         let text = tips::add(error, &Cli::command(), &words[1..]).to_string();
-        assert!(text.contains("`outcry serve --demo --set … --set …`"), "{text}");
+        assert!(
+            text.contains(
+                "`outcry serve --demo --set admin.token=… --set report.url=postgres://…`"
+            ),
+            "{text}"
+        );
     }
 
     #[test]

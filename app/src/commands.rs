@@ -73,15 +73,24 @@ pub(crate) fn planner(config: &Config) -> Planner {
 pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
     let config = load(settings, None)?;
     let options = node_options(&config.local)?;
-    if let Some(cluster) = &options.cluster_config {
-        if let Ok(folder) = Folder::open(&options.data) {
-            folder.warn_of_unconfirmed();
-        }
-        node::leave_standby_role(&options.data)?;
-        node::renumber(&options.data, cluster.node.into())?;
+    let cluster = options
+        .cluster_config
+        .as_ref()
+        .context("this configuration has no cluster: set cluster.node and cluster.nodes")?;
+    if let Ok(folder) = Folder::open(&options.data) {
+        folder.warn_of_unconfirmed();
     }
+    node::leave_standby_role(&options.data)?;
+    node::renumber(&options.data, cluster.node.into())?;
+    let had_key = Sealer::open(&options.data)?.is_some();
     Sealer::open_or_create(&options.data)?;
-    node::begin_cluster(&options, link_key(&options.data)?, SystemClock::default().read())?;
+    let begun =
+        node::begin_cluster(&options, link_key(&options.data)?, SystemClock::default().read());
+    if begun.is_err() && !had_key {
+        // A node that joins needs the cluster's key, and this one would be taken for it.
+        let _ = std::fs::remove_file(options.data.join("secret.key"));
+    }
+    begun?;
     eprintln!("outcry: {} is the first node of a new cluster", options.data.display());
     Ok(())
 }
@@ -230,12 +239,20 @@ pub(crate) fn threads(local: &Local) -> Threads {
             config::Waiting::Yield => WaitStrategy::Yield,
             config::Waiting::Park => WaitStrategy::Park,
         },
-        cores: local.cores.clone(),
+        cores: if local.chooses_core { chosen_core(local) } else { local.cores.clone() },
         strict_pinning: local.strict_pinning,
         on_published: None,
         on_snapshot: None,
         times: None,
     }
+}
+
+/// The last allowed core, because the system prefers the first for its own work. Each node of a cluster takes another
+/// one, in case they share a machine.
+fn chosen_core(local: &Local) -> Vec<usize> {
+    let skipped = usize::from(local.cluster.node.saturating_sub(1));
+    let allowed = platform::process::allowed_cores();
+    Vec::from_iter(allowed.into_iter().rev().cycle().nth(skipped))
 }
 
 #[cfg(test)]

@@ -1,21 +1,20 @@
-//! A client of the admin API. It finds the addresses and the token of a running exchange in a
-//! configuration or in a demo's `demo.env`.
+//! The addresses and the token of a running exchange, and a client of its admin API.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use cli_support::open::Variables;
-use config::Names;
 use config::local::Local;
+use config::{Config, Names, Source};
 use sdk::{Rest, cluster};
 use serde_json::Value;
 
-use crate::arguments::{CLUSTER_DEMO_ENV, Settings};
+use crate::arguments::Settings;
 use crate::commands::load_with_names;
-use crate::data_folder;
-use crate::running::{self, Kind, RunningExchange};
+use crate::discovery::{self, Exchange};
+use crate::which_exchange::{Purpose, choose, running_advice};
 
 /// Longer than any admin route waits before it responds.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -29,38 +28,127 @@ pub(crate) struct Rejected {
     message: String,
 }
 
-pub(crate) struct AdminClient {
-    /// The URL of the node that was named, or of each node of a demo.
-    bases: Vec<String>,
+/// How to reach an exchange.
+pub(crate) struct Contact {
+    /// The URL of the node that was named, or of each node of a cluster.
+    pub(crate) bases: Vec<String>,
     /// The addresses of all nodes by number, if they are known.
     nodes: Vec<String>,
+    pub(crate) token: Option<String>,
+    /// Its data folder and the variables there, unless only its address is known.
+    pub(crate) local: Option<(Exchange, Variables)>,
+}
+
+impl Contact {
+    /// The exchange that the settings name by its folder or its address, or else the one that [`choose`] finds.
+    pub(crate) fn of(settings: &Settings, purpose: Purpose) -> Result<Contact> {
+        // The file may name what only the server's flags define.
+        let config = load_with_names(settings, None, Names::AlsoOthers)?;
+        let has_folder = config.is_given("data.directory") || settings.config.is_some();
+        let folder = has_folder.then_some(config.local.data_directory.as_path());
+        if names_address(settings, &config) {
+            return Contact::at_address(&config.local, folder);
+        }
+        let found =
+            choose(folder, purpose).and_then(|exchange| Contact::of_exchange(exchange, purpose));
+        // A token alone names the exchange on the default address, unless it is the token of the one that was found.
+        let token = &config.local.admin_token;
+        let has_same_token = found.as_ref().is_ok_and(|contact| contact.token == *token);
+        if token.is_some() && !has_same_token && !config.is_given("data.directory") {
+            return Contact::at_address(&config.local, folder);
+        }
+        found
+    }
+
+    /// Errors: no gateway has served this folder.
+    pub(crate) fn of_exchange(exchange: Exchange, purpose: Purpose) -> Result<Contact> {
+        let folder = exchange.folder.display();
+        let Some(variables) = exchange.variables()? else {
+            ensure!(
+                !exchange.is_running,
+                "the exchange in {folder} has no address yet: wait until it serves, or name its configuration with --config"
+            );
+            let advice = Some(running_advice(purpose)).filter(|advice| !advice.is_empty());
+            bail!(
+                "there is no exchange in {folder}{}",
+                advice.as_deref().unwrap_or(
+                    ": start one with `outcry serve --demo`, or name yours with --config"
+                )
+            );
+        };
+        let nodes = node_bases(&variables);
+        // A node of one's own cluster answers for itself. A demo cluster has one folder for all.
+        let own = variables.get("BASE_HTTP").filter(|_| !exchange.is_demo());
+        Ok(Contact {
+            bases: own.map_or_else(|| nodes.clone(), |base| vec![base.to_owned()]),
+            nodes,
+            token: variables.get("ADMIN_TOKEN").map(str::to_owned),
+            local: Some((exchange, variables)),
+        })
+    }
+
+    fn at_address(settings: &Local, folder: Option<&Path>) -> Result<Contact> {
+        let base = base_of(&reachable(settings.listen).to_string(), settings);
+        let mut local = running_at(&base);
+        if let Some(exchange) = folder.map(Exchange::at).filter(|_| settings.admin_token.is_none())
+            && local.is_none()
+        {
+            local = exchange.variables()?.map(|variables| (exchange, variables));
+        }
+        let variables = local.as_ref().map(|(_, variables)| variables);
+        let mut nodes =
+            Vec::from_iter(settings.gateway.addresses.iter().map(|node| base_of(node, settings)));
+        let mut token = settings.admin_token.clone();
+        if let Some(variables) = variables.filter(|_| token.is_none()) {
+            token = variables.get("ADMIN_TOKEN").map(str::to_owned);
+            if nodes.is_empty() {
+                nodes = node_bases(variables);
+            }
+        }
+        Ok(Contact { bases: vec![base], nodes, token, local })
+    }
+
+    pub(crate) fn need_token(&self) -> Result<&str> {
+        self.token.as_deref().with_context(|| match &self.local {
+            Some((exchange, _)) => format!(
+                "the exchange in {} has no admin API: start it with --set admin.generate_token=true",
+                exchange.folder.display()
+            ),
+            None => format!(
+                "the admin token of {} is not known: set admin.token, or name its folder with --data",
+                self.bases.join(", ")
+            ),
+        })
+    }
+}
+
+/// Whether `server.listen` names the exchange. The flag `--data` is more specific than a file's address, because
+/// several nodes may share the file.
+fn names_address(settings: &Settings, config: &Config) -> bool {
+    let is_from_file = config
+        .effective()
+        .iter()
+        .any(|value| value.key == "server.listen" && matches!(value.source, Source::File(_)));
+    let has_own_address = |data: &Path| Exchange::at(data).env_file().exists();
+    config.is_given("server.listen")
+        && config.local.listen.port() != 0
+        && !(is_from_file && settings.data.as_deref().is_some_and(has_own_address))
+}
+
+pub(crate) struct AdminClient {
+    bases: Vec<String>,
+    nodes: Vec<String>,
     token: String,
+    /// The data folder, if the exchange runs on this machine.
+    pub(crate) exchange: Option<Exchange>,
 }
 
 impl AdminClient {
-    pub(crate) fn of(settings: &Settings) -> Result<AdminClient> {
-        // The file may name what only the server's flags define.
-        let config = load_with_names(settings, None, Names::AlsoOthers)?;
-        let (local, is_named) = (&config.local, config.is_given("server.listen"));
-        let base = base_of(&reachable(local.listen).to_string(), local);
-        if let Some(token) = local.admin_token.clone() {
-            let nodes = local.gateway.addresses.iter().map(|it| base_of(it, local)).collect();
-            return Ok(AdminClient { bases: vec![base], nodes, token });
-        }
-        let file = if config.is_given("data.directory") {
-            named_demo(&local.data_directory)?
-        } else if is_named {
-            demo_at(&base)
-        } else if settings.config.is_some() {
-            // The file names one exchange, so the command must not reach another that happens to run.
-            default_demo()
-        } else {
-            find_demo(Kind::DemoCluster)
-        };
-        let variables = Variables::read(&file).ok().with_context(|| no_demo_text(&file))?;
-        let nodes = demo_bases(&variables);
-        let bases = if is_named { vec![base] } else { nodes.clone() };
-        Ok(AdminClient { bases, nodes, token: variables.need("ADMIN_TOKEN")?.to_owned() })
+    pub(crate) fn of(settings: &Settings, purpose: Purpose) -> Result<AdminClient> {
+        let contact = Contact::of(settings, purpose)?;
+        let token = contact.need_token()?.to_owned();
+        let Contact { bases, nodes, local, .. } = contact;
+        Ok(AdminClient { bases, nodes, token, exchange: local.map(|(exchange, _)| exchange) })
     }
 
     /// Sends a request to the first node that responds.
@@ -123,9 +211,6 @@ impl AdminClient {
             None if self.nodes.len() > 1 => anyhow!(
                 "no node responds on {tried}: all nodes are down, and nobody trades; start them"
             ),
-            None if self.nodes.len() == 1 => anyhow!(
-                "no node responds on {tried}: start the exchange again, as with `outcry serve --demo`"
-            ),
             None => anyhow!(
                 "no node responds on {tried}: start it, or ask another node. If all are down, nobody trades"
             ),
@@ -133,66 +218,20 @@ impl AdminClient {
     }
 }
 
-fn no_demo_text(file: &Path) -> String {
-    let folder = file.parent().unwrap_or(file).display();
-    let advice = match running::exchanges(Kind::DemoCluster).first() {
-        Some(other) if other.demo_env().exists() => {
-            format!("for the running one, use {}", running::data_flag(&other.folder))
-        }
-        _ => "start one with `outcry serve --demo`".to_owned(),
-    };
-    format!(
-        "there is no demo in {folder}: {advice}. For another exchange, set admin.token, and name its configuration with --config"
-    )
-}
-
-fn bases_in(file: &Path) -> Vec<String> {
-    Variables::read(file).map(|variables| demo_bases(&variables)).unwrap_or_default()
-}
-
-/// The `demo.env` of a running demo. If none runs, it is the default file, which may not exist.
-pub(crate) fn find_demo(preferred: Kind) -> PathBuf {
-    let mut demos = running::exchanges(preferred);
-    demos.retain(|exchange| exchange.demo_env().exists());
-    running::choose(&demos).map_or_else(default_demo, RunningExchange::demo_env)
-}
-
-/// Like [`find_demo`], for the demo with this URL.
-pub(crate) fn demo_at(base: &str) -> PathBuf {
-    running_at(base).map_or_else(default_demo, |demo| demo.demo_env())
-}
-
-pub(crate) fn running_at(base: &str) -> Option<RunningExchange> {
+/// The exchange of this user that runs on this URL, with its variables.
+pub(crate) fn running_at(base: &str) -> Option<(Exchange, Variables)> {
     let base = base.trim_end_matches('/').replacen("https:", "http:", 1);
-    let exchanges = running::exchanges(Kind::SingleNode);
-    exchanges.into_iter().find(|exchange| bases_in(&exchange.demo_env()).contains(&base))
+    let exchanges = discovery::here().into_iter().chain(discovery::running());
+    exchanges.filter(|exchange| exchange.is_running).find_map(|exchange| {
+        let variables = exchange.variables().ok()??;
+        let is_there =
+            variables.get("BASE_HTTP") == Some(&base) || node_bases(&variables).contains(&base);
+        is_there.then_some((exchange, variables))
+    })
 }
 
-fn default_demo() -> PathBuf {
-    let single = data_folder::newest().join("demo.env");
-    let cluster = PathBuf::from(CLUSTER_DEMO_ENV);
-    if cluster.exists() && first_alive(&bases_in(&single)).is_none() { cluster } else { single }
-}
-
-/// The `demo.env` in this folder. Errors: another demo has taken its port, and would reject its token and its keys.
-pub(crate) fn named_demo(folder: &Path) -> Result<PathBuf> {
-    let file = folder.join("demo.env");
-    let is_stopped = folder.join("node").exists() && !store::Lock::is_held(folder);
-    if is_stopped
-        && let Some(base) = bases_in(&file).first()
-        && let Some(other) = running_at(base)
-    {
-        let flag = running::data_flag(&other.folder);
-        bail!(
-            "the demo in {} is stopped, and another one runs on {base}: use {flag}",
-            folder.display()
-        );
-    }
-    Ok(file)
-}
-
-/// The addresses of a demo's nodes, by number.
-pub(crate) fn demo_bases(variables: &Variables) -> Vec<String> {
+/// The addresses of an exchange's nodes, by number.
+pub(crate) fn node_bases(variables: &Variables) -> Vec<String> {
     let mut bases: Vec<&str> =
         (1..).map_while(|number| variables.get(&format!("BASE_HTTP_{number}"))).collect();
     if bases.is_empty() {
@@ -213,7 +252,7 @@ fn is_alive(base: &str) -> bool {
 
 /// The URL of a node's `HOST:PORT`. If the configuration has TLS, the token reaches other machines only through
 /// that, and the configured certificate or local CA is trusted. This machine needs no matching name.
-fn base_of(address: &str, local: &Local) -> String {
+pub(crate) fn base_of(address: &str, local: &Local) -> String {
     let is_here = |it: SocketAddr| UdpSocket::bind((it.ip(), 0)).is_ok();
     if local.tls.mode == tls::Mode::Off
         || address.to_socket_addrs().is_ok_and(|mut it| it.all(is_here))

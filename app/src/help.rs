@@ -9,7 +9,7 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
         "Test a bot",
         &["exec", "backtest", "certify", "drill", "market", "feed", "itch", "instruments", "fork"],
     ),
-    ("Watch and steer a bot's exchange", &["requests", "move", "deposit", "fault"]),
+    ("Watch and steer a bot's exchange", &["requests", "move", "deposit", "phase", "fault"]),
     ("Inspect", &["explain", "state", "report", "replay", "diff", "bundle", "inspect"]),
     (
         "Operate",
@@ -32,6 +32,8 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
 /// A command with subcommands shows the examples of all of them.
 const EXAMPLES: &[&str] = &[
     "serve --demo --symbols ARBUSDT,default --feed generated",
+    "serve --stocks",
+    "serve --config exchange.toml --pin",
     "cluster --demo",
     "cluster lead 2",
     "standby status",
@@ -57,6 +59,8 @@ const EXAMPLES: &[&str] = &[
     "requests --once --errors",
     "move BTCUSDT -5%",
     "deposit USDT=5000 BTC=0.5",
+    "phase trading",
+    "phase halt BTCUSDT",
     "fault add timeout-placed",
     "fault remove --all",
     "fault list",
@@ -65,6 +69,7 @@ const EXAMPLES: &[&str] = &[
     "report day",
     "report export --format csv --out history",
     "replay --to 500",
+    "replay --follow --json",
     "diff outcry-data forked-data",
     "bundle run.zip",
     "inspect outcry-data",

@@ -1,15 +1,10 @@
 //! `outcry`: see `outcry::cli`.
 #![allow(clippy::print_stdout)]
 
-use std::io::{BufWriter, Read, Write, stdout};
-use std::os::unix::net::UnixStream;
+use std::io::{BufWriter, Write, stdout};
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
-use anyhow::{Context, Result};
-use cli_support::Signals;
+use anyhow::Result;
 use cli_support::escape::{EscapingWriter, escaped};
 use inspect::explain::{self, ExplainOptions};
 use inspect::state::StateFilter;
@@ -19,9 +14,11 @@ use outcry::cli::{Cli, Command};
 use outcry::exec::NOT_ISOLATED;
 use outcry::feed::{self, Feed};
 use outcry::repair_clock::repair_clock;
+use outcry::signals::{self, signals};
+use outcry::which_exchange::Purpose;
 use outcry::{
     admin, backtest, bench_colo, bundle, cluster, commands, copies, doctor, image, load, logging,
-    markets, repair, report, report_query, serve, steer, top,
+    markets, repair, replay, report, report_query, serve, steer, top,
 };
 use tracing::warn;
 
@@ -30,10 +27,6 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The exit code for invalid input, the same as for an invalid command line.
 const BAD_INPUT: u8 = 2;
-/// The exit code that a shell reports for a process ended by SIGINT.
-const INTERRUPTED: i32 = 130;
-/// How long the first Ctrl-C has to take effect before a second one forces an exit.
-const GRACE_PERIOD: Duration = Duration::from_secs(2);
 
 platform::redirect_clock_functions!();
 
@@ -98,7 +91,6 @@ fn run_in_place(command: Command) -> Result<u8> {
     let Some(container) = container else { return run(command) };
     if let Some(name) = &container.image {
         let signals = signals()?;
-        signal_hook::flag::register(signal_hook::consts::SIGHUP, Arc::clone(&signals.stop))?;
         let runs = match &command {
             Command::Certify(_) => image::Runs::OfCertify,
             Command::Backtest(args) if args.comparison.is_wanted() => image::Runs::OfComparison,
@@ -142,14 +134,20 @@ fn run(command: Command) -> Result<u8> {
         }
         Command::Itch(command) => outcry::itch::itch(command, &signals()?, out)?,
         Command::Market(market) => markets::market(market, out).map(|()| true)?,
-        Command::Serve { serve: args, markets } => {
-            serve::serve(&args, &markets, &signals_and_parent(args.with_parent)?).map(|()| true)?
+        Command::Serve { serve: mut args, markets } => {
+            serve::stocks::apply_flag(&mut args)?;
+            serve::serve(&args, &markets, &signals::of_server(args.with_parent)?).map(|()| true)?
         }
         Command::Run(Run::Node(args)) => {
-            serve::run_node(&args, &signals_and_parent(args.with_parent)?).map(|()| true)?
+            serve::run_node(&args, &signals::of_server(args.with_parent)?).map(|()| true)?
         }
-        Command::Run(Run::Gateway(args)) => {
-            serve::run_gateway(&args, &signals_and_parent(args.serve.with_parent)?)
+        Command::Run(Run::Gateway(mut args)) => {
+            anyhow::ensure!(
+                args.serve.pin.core.is_none(),
+                "a gateway has no engine: give --pin to `outcry run node`"
+            );
+            serve::stocks::apply_flag(&mut args.serve)?;
+            serve::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)
                 .map(|()| true)?
         }
         Command::Run(Run::Report(args)) => report::run(&args, &signals()?).map(|_| true)?,
@@ -179,6 +177,7 @@ fn run(command: Command) -> Result<u8> {
         Command::Requests(args) => steer::requests(&args, &signals()?, out).map(|()| true)?,
         Command::Move(args) => steer::move_price(&args, out).map(|()| true)?,
         Command::Deposit(args) => steer::deposit(&args, out).map(|()| true)?,
+        Command::Phase(args) => steer::phase(&args, out).map(|()| true)?,
         Command::Fault(command) => steer::fault(&command, out).map(|()| true)?,
         Command::Load(args) => load::load(&args, &signals()?, out)?,
         Command::Top(args) => top::top(&args, &signals()?, out)?,
@@ -187,50 +186,51 @@ fn run(command: Command) -> Result<u8> {
         Command::Completions { shell } => out.write_all(&Cli::completions(shell)).map(|()| true)?,
         Command::Config(config) => commands::config(&config, out).map(|()| true)?,
         Command::Instruments(instruments) => commands::instruments(&instruments, out)?,
-        Command::Replay { data, to, story, quiet } => {
-            bundle::replay(&data.path(), to, (story, quiet), out)?
-        }
+        Command::Replay(args) => replay::replay(args, out)?,
         Command::State { data, at, account, symbol, json } => state::state(
-            bundle::open(&data.path())?.folder(),
+            bundle::open(&data.path(Purpose::ReadLogs)?)?.folder(),
             at,
             &StateFilter { account, symbol, json },
             out,
         )
         .map(|()| true)?,
         Command::Bundle { data, from, to } => {
-            let (data, file) = data.split()?;
+            let (data, file) = data.split(Purpose::ReadLogs)?;
             bundle::pack(&data, (from, to), &file, out).map(|()| true)?
         }
         Command::Fork { data, at, out: new } => {
-            copies::fork(&data.path(), at, &new, out).map(|()| true)?
+            copies::fork(&data.path(Purpose::ReadLogs)?, at, &new, out).map(|()| true)?
         }
         Command::Diff { one, other } => {
             diff::diff(bundle::open(&one)?.folder(), bundle::open(&other)?.folder(), out)?
         }
         Command::Backup { data } => {
-            let (data, to) = data.split()?;
+            let (data, to) = data.split(Purpose::Copy)?;
             copies::backup(&data, &to, out).map(|()| true)?
         }
         Command::Restore { from, to } => copies::restore(&from, &to, out).map(|()| true)?,
         Command::Unarchive { data } => {
-            copies::unarchive(&data.path_to_change(), out).map(|()| true)?
+            copies::unarchive(&data.path(Purpose::Repair)?, out).map(|()| true)?
         }
         Command::Explain { data, all, json } => {
-            let (data, order) = data.split()?;
+            let (data, order) = data.split(Purpose::ReadLogs)?;
             let (data, options) = (bundle::open(&data)?, ExplainOptions { all, json });
             explain::explain(data.folder(), &order.to_string_lossy(), options, out)
                 .map(|()| true)?
         }
-        Command::Verify { data, url } => outcry::verify::verify(&data.path(), url.as_deref(), out)?,
+        Command::Verify { data, url } => {
+            outcry::verify::verify(&data.path(Purpose::Copy)?, url.as_deref(), out)?
+        }
         Command::Repair { data, clock: false } => {
-            repair::repair(&data.path_to_change(), out).map(|()| true)?
+            repair::repair(&data.path(Purpose::Repair)?, out).map(|()| true)?
         }
         Command::Repair { data, clock: true } => {
-            repair_clock(&data.path_to_change(), out).map(|()| true)?
+            repair_clock(&data.path(Purpose::Repair)?, out).map(|()| true)?
         }
         Command::Clean { shared_memory } => repair::clean(&shared_memory, out).map(|()| true)?,
         Command::Inspect { data } => {
-            verify::inspect(bundle::open(&data.path())?.folder(), out).map(|()| true)?
+            verify::inspect(bundle::open(&data.path(Purpose::ReadLogs)?)?.folder(), out)
+                .map(|()| true)?
         }
         Command::ReplayCapture(Capture::Lobster { messages, book }) => {
             recordings::captures::lobster(&messages, book.as_deref(), out)?
@@ -267,54 +267,6 @@ fn run_cluster(args: &Cluster, out: &mut dyn Write) -> Result<()> {
         Some(ClusterCommand::Skip { sequence, settings }) => admin::skip(settings, *sequence, out),
         None => cluster::demo(args, &signals()?),
     }
-}
-
-/// SIGTERM and SIGINT stop, SIGUSR1 takes a snapshot.
-fn signals() -> Result<Signals> {
-    use signal_hook::consts::{SIGINT, SIGTERM, SIGUSR1};
-    let signals = Signals::default();
-    let (stop, snapshot) = (&signals.stop, &signals.snapshot);
-    exit_on_second_interrupt().context("cannot catch a signal")?;
-    for (signal, flag) in [(SIGTERM, stop), (SIGINT, stop), (SIGUSR1, snapshot)] {
-        signal_hook::flag::register(signal, Arc::clone(flag)).context("cannot catch a signal")?;
-    }
-    Ok(signals)
-}
-
-/// A second Ctrl-C after [`GRACE_PERIOD`] ends the process at once, as in a crash. Before that, a second
-/// signal may just be the first one, forwarded by a parent process.
-fn exit_on_second_interrupt() -> std::io::Result<()> {
-    use signal_hook::consts::SIGINT;
-    let ends_at_once = Arc::new(AtomicBool::new(false));
-    let condition = Arc::clone(&ends_at_once);
-    signal_hook::flag::register_conditional_shutdown(SIGINT, INTERRUPTED, condition)?;
-    let (mut interrupted, signal) = UnixStream::pair()?;
-    signal_hook::low_level::pipe::register(SIGINT, signal)?;
-    std::thread::spawn(move || {
-        if interrupted.read_exact(&mut [0]).is_ok() {
-            std::thread::sleep(GRACE_PERIOD);
-            ends_at_once.store(true, Ordering::SeqCst);
-            warn!("still ending; Ctrl-C again ends it at once, as after a crash");
-        }
-    });
-    Ok(())
-}
-
-fn signals_and_parent(with_parent: bool) -> Result<Signals> {
-    let signals = signals()?;
-    if with_parent {
-        stop_with_parent(&signals);
-    }
-    Ok(signals)
-}
-
-/// Stops when standard input closes, which happens when the process at the other end of the pipe exits.
-fn stop_with_parent(signals: &Signals) {
-    let stop = Arc::clone(&signals.stop);
-    std::thread::spawn(move || {
-        let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
-        stop.store(true, Ordering::Release);
-    });
 }
 
 #[cfg(test)]

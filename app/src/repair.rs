@@ -1,5 +1,6 @@
 //! `outcry repair` and `outcry clean`: manual versions of the repairs that start-up does automatically.
 
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
 
@@ -7,7 +8,7 @@ use anyhow::{Result, ensure};
 use node::offline::Folder;
 use node::{Node, is_event_log_damage};
 use replication::SystemClock;
-use store::leftovers;
+use store::leftovers::{self, Leftover};
 use store::segment::LogKind;
 
 use crate::arguments::Settings;
@@ -43,9 +44,13 @@ pub fn repair(data: &Path, out: &mut dyn Write) -> Result<()> {
     Ok(())
 }
 
-/// Removes from shared memory what servers of deleted folders have left there.
+/// Removes what servers of deleted folders have left in shared memory, and the temporary folders of killed commands.
 pub fn clean(shared_memory: &Path, out: &mut dyn Write) -> Result<()> {
-    let left = leftovers::find(shared_memory);
+    let mut left = leftovers::find(shared_memory);
+    let parents = BTreeSet::from([shared_memory.to_owned(), std::env::temp_dir()]);
+    left.extend(
+        parents.iter().flat_map(|parent| platform::temporary::abandoned(parent)).map(Leftover::at),
+    );
     for it in &left {
         writeln!(out, "{}: {} bytes", it.folder.display(), it.bytes)?;
     }

@@ -20,7 +20,9 @@ use protocol::date::days;
 use tracing::warn;
 
 use crate::data_folder;
+use crate::discovery::DEFAULT_FOLDER;
 use crate::report_check::check_belongs;
+use crate::which_exchange::{Purpose, data_flag};
 
 #[derive(Debug, Args)]
 #[command(arg_required_else_help = true, args_conflicts_with_subcommands = true)]
@@ -56,8 +58,10 @@ struct From {
 impl From {
     /// A database is compared with the log of its data folder, unless only `--database` names it.
     fn report(&self) -> Result<Target> {
-        let find = if self.url.is_empty() { data_folder::find } else { data_folder::newest };
-        let data = self.data.clone().unwrap_or_else(find);
+        let data = match &self.data {
+            None if !self.url.is_empty() => DEFAULT_FOLDER.into(),
+            named => data_folder::named_or_chosen(named.clone(), Purpose::ReadLogs)?,
+        };
         let target = Target::parse(&self.url, &data, None)?;
         let file = data.join("report.db");
         if self.url.is_empty() && !file.exists() && data.join("node").exists() {
@@ -65,7 +69,7 @@ impl From {
                 "{} is not there: `outcry run report {}` makes it from the exchange's log, and so does a start with \
                  --set report.enabled=true",
                 file.display(),
-                crate::running::data_flag(&data)
+                data_flag(&data)
             );
         }
         if (self.url.is_empty() || self.data.is_some())

@@ -22,6 +22,7 @@ use crate::commands::load_with_names;
 use crate::contact::AdminClient;
 use crate::data_folder::DataFolder;
 use crate::serve::start_flags;
+use crate::which_exchange::{Purpose, Role};
 
 /// A promoted standby writes a snapshot and starts from it, which takes longer with a large state.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(600);
@@ -55,12 +56,18 @@ pub fn run(command: Standby, out: &mut dyn Write) -> Result<()> {
     match command {
         Standby::Status(settings) => status(&settings, out),
         Standby::Promote { force, settings } => promote(&settings, force, out),
-        Standby::Rejoin { data, of } => rejoin(&data.path_to_change(), &of, out),
+        Standby::Rejoin { data, of } => rejoin(&data.path(Purpose::Repair)?, &of, out),
     }
 }
 
 pub fn status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
-    let site = AdminClient::of(settings)?.request("GET", "standby", &Value::Null)?;
+    let client = AdminClient::of(settings, Purpose::Watch(Role::Standby))?;
+    // The commands that are printed must reach the same exchange from any folder.
+    let is_named = settings.config.is_some() || settings.data.is_some() || !settings.set.is_empty();
+    let found =
+        client.exchange.as_ref().filter(|_| !is_named).map(|exchange| exchange.folder.clone());
+    let settings = &Settings { data: found.or(settings.data.clone()), ..settings.clone() };
+    let site = client.request("GET", "standby", &Value::Null)?;
     writeln!(out, "{}, at command {}", text(&site["role"]), site["sequence"])?;
     for standby in list(&site["standbys"]) {
         let address = match (standby["address"].as_str(), site["role"] == "standby") {
@@ -107,9 +114,8 @@ fn write_next_command(site: &Value, settings: &Settings, out: &mut dyn Write) ->
 
 /// Returns when the exchange takes orders.
 pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<()> {
-    let client = AdminClient::of(settings)?;
-    let data = load_with_names(settings, None, Names::AlsoOthers)?.local.data_directory;
-    let is_here = Lock::is_held(&data);
+    let client = AdminClient::of(settings, Purpose::Promote)?;
+    let running_here = client.exchange.as_ref().filter(|exchange| exchange.is_running);
     let before = client.request("GET", "standby", &Value::Null)?;
     let promotion = client.request("POST", "standby/promote", &json!({ "force": force }))?;
     writeln!(out, "promoted {}", promotion_text(&promotion))?;
@@ -126,7 +132,7 @@ pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<
     let deadline = Instant::now() + RESTART_TIMEOUT;
     let mut seen_at = Instant::now();
     loop {
-        if !is_here || Lock::is_held(&data) {
+        if running_here.is_none_or(|exchange| Lock::is_held(&exchange.data)) {
             seen_at = Instant::now();
         }
         ensure!(

@@ -5,15 +5,15 @@ use std::io::{self, IsTerminal, Write, stdout};
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use cli_support::open::Variables;
 use sdk::Rest;
 use top::ExchangeAddress;
 
-use crate::arguments;
-use crate::contact::{demo_at, demo_bases, find_demo, first_alive, named_demo};
-use crate::running::Kind;
+use crate::arguments::{self, Settings};
+use crate::contact::{Contact, first_alive, node_bases, running_at};
+use crate::which_exchange::{Purpose, Role, choose};
 
 /// The variable with the admin token, used if no file has it. It is the same as the server's setting.
 const TOKEN: &str = "OUTCRY_ADMIN_TOKEN";
@@ -54,41 +54,47 @@ fn ready(base: &str, out: &mut dyn Write) -> io::Result<bool> {
 /// Finds the address and the token. A file's token is sent only to that file's exchange, unless the user
 /// named the file with `--env`.
 fn find_target(args: &arguments::Top) -> Result<ExchangeAddress> {
-    let file = match (&args.env, &args.data, &args.url) {
-        (Some(file), ..) => file.clone(),
-        (None, Some(folder), _) => named_demo(folder)?,
-        (None, None, Some(url)) => demo_at(url),
-        (None, None, None) => find_demo(Kind::SingleNode),
+    const WATCH: Purpose = Purpose::Watch(Role::Primary);
+    let (bases, mut token, variables) = if let Some(file) = &args.env {
+        let variables = Variables::read(file).with_context(|| {
+            format!("{}: name a running exchange with --data or --url", file.display())
+        })?;
+        (node_bases(&variables), None, Some(variables))
+    } else if let Some(url) =
+        args.url.as_ref().filter(|_| args.data.is_none() && args.config.is_none())
+    {
+        let variables = running_at(url).map(|(_, variables)| variables);
+        (variables.iter().flat_map(node_bases).collect(), None, variables)
+    } else {
+        let contact = match args.config {
+            Some(_) => {
+                let settings = Settings {
+                    config: args.config.clone(),
+                    data: args.data.clone(),
+                    set: Vec::new(),
+                };
+                Contact::of(&settings, WATCH)?
+            }
+            None => Contact::of_exchange(choose(args.data.as_deref(), WATCH)?, WATCH)?,
+        };
+        (contact.bases, contact.token, contact.local.map(|(_, variables)| variables))
     };
-    let variables = Variables::read(&file);
-    let (values, url) = match (variables, &args.url) {
-        (Ok(values), url) => (Some(values), url.clone()),
-        (Err(_), Some(url)) if args.env.is_none() => (None, Some(url.clone())),
-        (Err(error), _) => {
-            let file = file.display();
-            return Err(error.context(format!(
-                "{file}: start `outcry serve --demo`, or name a running exchange with --url or --env"
-            )));
-        }
-    };
-    let of_file = |name: &str| values.as_ref().and_then(|it| it.get(name));
-    let bases = values.as_ref().map(demo_bases).unwrap_or_default();
-    let alive = || (bases.len() > 1 && url.is_none()).then(|| first_alive(&bases)).flatten();
-    let base = match (&url, alive().or(bases.first())) {
-        (Some(url), _) => url.trim_end_matches('/').to_owned(),
-        (None, Some(base)) => base.to_owned(),
-        (None, None) => anyhow::bail!("the file of --env has no BASE_HTTP: name it with --url"),
+    let base = match &args.url {
+        Some(url) => url.trim_end_matches('/'),
+        None if bases.len() > 1 => first_alive(&bases).unwrap_or(&bases[0]),
+        None => bases.first().context("the file of --env has no BASE_HTTP: name it with --url")?,
     };
     let is_url = base.starts_with("http://") || base.starts_with("https://");
     ensure!(base.contains("://"), "the URL lacks its scheme: write --url http://{base}");
     ensure!(is_url, "--url is http://HOST:PORT or https://HOST:PORT, not {base}");
-    let is_meant = args.env.is_some() || bases.contains(&base.replacen("https:", "http:", 1));
-    let ca_files =
-        [args.trust.ca_file.as_deref(), of_file("CA_FILE").filter(|_| is_meant).map(Path::new)];
+    let address = |url: &str| url.replacen("https:", "http:", 1);
+    let is_meant = args.env.is_some() || bases.iter().any(|known| address(known) == address(base));
+    let of_file = |name: &str| variables.as_ref().filter(|_| is_meant)?.get(name);
+    let ca_files = [args.trust.ca_file.as_deref(), of_file("CA_FILE").map(Path::new)];
     ca_files.into_iter().flatten().for_each(tls::client::trust);
-    let token = of_file("ADMIN_TOKEN").filter(|_| is_meant).map(str::to_owned);
-    let token = token.or_else(|| env::var(TOKEN).ok().filter(|it| !it.is_empty()));
-    Ok(ExchangeAddress { base, token })
+    token = token.filter(|_| is_meant).or_else(|| of_file("ADMIN_TOKEN").map(str::to_owned));
+    token = token.or_else(|| env::var(TOKEN).ok().filter(|token| !token.is_empty()));
+    Ok(ExchangeAddress { base: base.to_owned(), token })
 }
 
 #[cfg(test)]
@@ -108,6 +114,7 @@ mod tests {
                 url: url.map(str::to_owned),
                 env: env.map(Into::into),
                 data: None,
+                config: None,
                 ready: false,
             })
         };

@@ -59,7 +59,7 @@ export class Process {
     }
     this.extras.prepare(this.data);
     // A variable, because an older program would reject the setting.
-    const env = { ...process.env, OUTCRY_DEMO_EXTRAS: this.extras.setting };
+    const env = { ...process.env, OUTCRY_DEMO_EXTRAS: this.extras.setting, OUTCRY_DATA_PRIVATE: 'true' };
     const log = openSync(join(this.#folder, 'log'), 'a');
     // The server exits when its standard input closes, which happens when this process exits.
     const child = (this.#child = spawn(this.program, args, { stdio: ['pipe', log, log], env }));

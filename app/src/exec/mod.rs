@@ -188,7 +188,7 @@ fn stay_outside(
     // No demo is started unless the namespaces are allowed.
     let namespace = BufReader::new(channel).lines().next().context("no namespaces")??;
     // The name marks the bot's processes. On simulated time, its random part can be the same in another container.
-    let folder = tempfile::TempDir::with_prefix(format!("outcry-exec-{}-", std::process::id()));
+    let folder = platform::temporary::folder(&format!("outcry-exec-{}-", std::process::id()));
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let target = Target::open(options, folder.path())?;
     let hosts = Hosts::with(&options.access.extra_host);

@@ -16,10 +16,11 @@ use cli_support::text::shell_word;
 use sdk::{Process, Rest, this_program};
 use tempfile::TempDir;
 
-use crate::arguments::Exec;
+use crate::arguments::{Exec, Settings};
 use crate::commands::load;
-use crate::contact::{named_demo, reachable};
-use crate::running::EXEC_MEMORY_PREFIX;
+use crate::contact::reachable;
+use crate::discovery::{EXEC_MEMORY_PREFIX, Exchange};
+use crate::which_exchange::{EXEC_VARIABLE, Purpose, Role, choose};
 
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -31,6 +32,8 @@ pub(super) type Variables = BTreeMap<String, String>;
 
 pub(super) struct Target {
     variables: Variables,
+    /// The admin token of an exchange that is no demo. The bot does not get it.
+    private_token: Option<String>,
     /// A temporary demo and its shared memory. It is killed on drop.
     _demo: Option<(Process, TempDir)>,
 }
@@ -39,22 +42,14 @@ impl Target {
     pub(super) fn open(options: &Exec, folder: &Path) -> Result<Target> {
         let settings = &options.settings;
         let url = options.url.as_deref();
-        let variables = match (url, &settings.data) {
-            (Some(url), _) => of_url(url.trim_end_matches('/'))?,
-            (None, Some(data)) if data.join("demo.env").exists() => of_demo(data)?,
-            (None, Some(data)) => {
-                ensure!(
-                    data.join("log").is_dir(),
-                    "--data {} is no data folder: leave it out for a temporary demo",
-                    data.display()
-                );
-                of_url(&format!("http://{}", reachable(load(settings, None)?.local.listen)))?
-            }
+        let target = match (url, &settings.data) {
+            (Some(url), _) => Target::of(of_url(url.trim_end_matches('/'))?),
+            (None, Some(data)) => Target::of_data(data, settings)?,
             (None, None) => return start_demo(options, folder),
         };
-        let target = Target { variables, _demo: None };
         let addresses = target.addresses("BASE_HTTP");
-        let first = addresses.first().context("demo.env has no BASE_HTTP: start the demo again")?;
+        let first =
+            addresses.first().context("its folder has no BASE_HTTP: start the exchange again")?;
         if addresses.iter().all(|it| TcpStream::connect_timeout(it, CONNECT_TIMEOUT).is_err()) {
             // A test may start its bot during a restart.
             ensure!(
@@ -66,6 +61,30 @@ impl Target {
             ));
         }
         Ok(target)
+    }
+
+    fn of(variables: Variables) -> Target {
+        Target { variables, private_token: None, _demo: None }
+    }
+
+    fn of_data(data: &Path, settings: &Settings) -> Result<Target> {
+        let exchange = choose(Some(data), Purpose::Change(Role::Primary))?;
+        if let Some(mut variables) = of_folder(&exchange)? {
+            let private_token =
+                if exchange.is_demo() { None } else { variables.remove("ADMIN_TOKEN") };
+            return Ok(Target { private_token, ..Target::of(variables) });
+        }
+        let folder = data.display();
+        ensure!(
+            exchange.has_log(),
+            "--data {folder} is no data folder: leave it out for a temporary demo"
+        );
+        let config = load(settings, None)?;
+        ensure!(
+            config.is_given("server.listen"),
+            "the address of the exchange in {folder} is not known: give it with --url"
+        );
+        Ok(Target::of(of_url(&format!("http://{}", reachable(config.local.listen)))?))
     }
 
     /// The address in this variable, and then those of the nodes of a cluster.
@@ -89,7 +108,8 @@ impl Target {
 
     /// The problems that the exchange has counted since its start. The bot of a cluster reaches any of its nodes.
     pub(super) fn problems(&self) -> Vec<Problem> {
-        let Some(token) = self.variable("ADMIN_TOKEN") else { return Vec::new() };
+        let token = self.private_token.clone().or_else(|| self.variable("ADMIN_TOKEN"));
+        let Some(token) = token else { return Vec::new() };
         problems::merged(BTreeSet::from_iter(self.addresses("BASE_HTTP")).iter().flat_map(|node| {
             let admin = Rest::new(&node.to_string()).with_token(&token);
             problems::of_exchange(&admin.with_timeout(PROBLEMS_TIMEOUT))
@@ -145,10 +165,12 @@ fn of_url(url: &str) -> Result<Variables> {
     Ok(variables)
 }
 
-fn of_demo(data: &Path) -> Result<Variables> {
-    let file = named_demo(data)?;
-    let read = cli_support::open::Variables::read(&file);
-    Ok(read.with_context(|| file.display().to_string())?.values)
+fn of_folder(exchange: &Exchange) -> Result<Option<Variables>> {
+    let Some(read) = exchange.variables()? else { return Ok(None) };
+    let mut variables = read.values;
+    let folder = std::path::absolute(&exchange.folder)?;
+    variables.insert(EXEC_VARIABLE.to_owned(), folder.to_string_lossy().into_owned());
+    Ok(Some(variables))
 }
 
 fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
@@ -173,7 +195,7 @@ fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     {
         notice(warning);
     }
-    let variables = of_demo(&data)?;
+    let variables = of_folder(&Exchange::at(&data))?.context("the demo has no demo.env")?;
     let address = variables.get("BASE_HTTP").context("the demo has no address")?;
     let data = shell_word(&data.to_string_lossy());
     let watch = match options.container.host_flags {
@@ -181,5 +203,5 @@ fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
         None => "to watch it: outcry".to_owned(),
     };
     notice(&format!("a temporary demo runs on {address}; {watch} requests --data {data}"));
-    Ok(Target { variables, _demo: Some((process, memory)) })
+    Ok(Target { variables, private_token: None, _demo: Some((process, memory)) })
 }

@@ -6,20 +6,25 @@ use std::sync::atomic::Ordering;
 
 use anyhow::{Result, anyhow};
 use binance_streams::venues::write_update;
+use bus::{FEED_FOLDER, NodeFile};
 use clap::Args;
 use cli_support::Signals;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::{ObiDepths, UpdateDetails};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
+use crate::data_folder::named_or_chosen;
+use crate::discovery::DEFAULT_FOLDER;
+use crate::which_exchange::Purpose;
+
 #[derive(Debug, Args)]
 pub struct Read {
     /// Books to read, as in binance:BTCUSDT; default: all
     #[arg(value_name = "VENUE:SYMBOL")]
     sources: Vec<String>,
-    /// Data folder of the exchange, or of `feed watch --data`
-    #[arg(long, value_name = "DIR", default_value = "./outcry-data")]
-    data: PathBuf,
+    /// Data folder of the exchange, or of `feed watch --data`; default: the working folder's
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
     /// Depths of the imbalances: numbers of levels, or bands as in 10bps; default: 5,10,20
     #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
     depth: Option<ObiDepths>,
@@ -34,7 +39,12 @@ pub struct Read {
 
 /// Prints until a stop signal, or until the output is closed.
 pub fn read(args: &Read, signals: &Signals) -> Result<()> {
-    let mut feed = colo::Feed::open(&args.data, &args.sources)?;
+    // `feed watch --data` writes a feed without an exchange.
+    let is_only_feed =
+        |folder: &PathBuf| folder.join(FEED_FOLDER).exists() && !NodeFile::exists(folder);
+    let named = args.data.clone().or(Some(PathBuf::from(DEFAULT_FOLDER)).filter(is_only_feed));
+    let data = named_or_chosen(named, Purpose::ReadLogs)?;
+    let mut feed = colo::Feed::open(&data, &args.sources)?;
     if let Some(depths) = &args.depth {
         feed.sources().try_for_each(|it| it.check_depths(depths)).map_err(|why| anyhow!(why))?;
     }

@@ -23,7 +23,7 @@ use crate::snapshot_state::translator_of;
 const DAY_NS: u64 = 86_400 * SECOND_NS;
 
 pub(super) fn export(args: Export, signals: &Signals, out: &mut dyn Write) -> Result<()> {
-    let opened = bundle::open(&args.data.path())?;
+    let opened = bundle::open(&args.data.path(crate::which_exchange::Purpose::ReadLogs)?)?;
     let folder = Folder::open(opened.folder())?;
     let ReplayStart { mut engine, facts } = folder.beginning()?;
     fs::create_dir_all(&args.into)

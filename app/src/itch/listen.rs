@@ -12,8 +12,8 @@ use tracing::{info, warn};
 
 use super::args::Listen;
 use super::{addresses, print};
-use crate::contact::{find_demo, named_demo, running_at};
-use crate::running::Kind;
+use crate::contact::running_at;
+use crate::which_exchange::{Purpose, Role, choose};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Heartbeats come every second, so this much silence gets a warning.
@@ -77,28 +77,29 @@ fn find_addresses(args: &Listen) -> Result<Addresses> {
             (args.group.clone(), args.requests.clone(), args.snapshots.clone());
         return Ok(Addresses { groups, interface: args.interface, requests, snapshots });
     }
+    const WATCH: Purpose = Purpose::Watch(Role::Primary);
     let file = match &args.data {
-        Some(data) => named_demo(data)?,
+        Some(data) => choose(Some(data), WATCH)?.env_file(),
         // The shell may still have the variables of an earlier demo on the same port, whose feed had other ports.
-        None if let Some(demo) =
+        None if let Some((exchange, _)) =
             std::env::var("BASE_HTTP").ok().and_then(|base| running_at(&base)) =>
         {
-            demo.demo_env()
+            exchange.env_file()
         }
         None => match addresses::read(|name| std::env::var(name).ok())? {
             Some(addresses) => return Ok(addresses),
-            None => find_demo(Kind::SingleNode),
+            None => choose(None, WATCH)?.env_file(),
         },
     };
     let variables = Variables::read(&file).with_context(|| {
         format!(
-            "cannot read {}: name a demo's folder with --data, or the feed with --group",
+            "cannot read {}: name an exchange's folder with --data, or the feed with --group",
             file.display()
         )
     })?;
     addresses::read(|name| variables.get(name).map(str::to_owned))?.with_context(|| {
         format!(
-            "the demo of {} has no ITCH feed: start it with --set demo.extras=itch",
+            "the exchange of {} has no ITCH feed: start it with `itch.groups`, or a demo with --set demo.extras=itch",
             file.display()
         )
     })

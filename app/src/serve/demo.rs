@@ -15,6 +15,7 @@ use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
 use protocol::{Bytes, Command, Envelope, KeyKind, Price};
 use sdk::Credentials;
 
+use crate::discovery::DEMO_ENV;
 use crate::generated::symbols::QUIET_SYMBOL;
 
 /// The default size limit of a demo's logs.
@@ -22,7 +23,6 @@ pub(crate) const RETENTION_BYTES: u32 = 2 << 30;
 /// The default of `log.async_interval_ms`. Each sync writes whole pages again, which at the usual interval is ten times
 /// what an idle demo adds to its log.
 const ASYNC_INTERVAL: std::time::Duration = std::time::Duration::from_secs(10);
-const FILE_NAME: &str = "demo.env";
 const TOKEN_FILE_NAME: &str = "admin.token";
 
 /// The demo's accounts with keys, and whether each is exempt from rate limits.
@@ -150,7 +150,7 @@ pub(crate) fn write_env(
     admin_token: &str,
     more: &[(String, String)],
 ) -> Result<PathBuf> {
-    let path = data.join(FILE_NAME);
+    let path = data.join(DEMO_ENV);
     let address = addresses.first().context("no address")?;
     let lines = [
         ("BASE_HTTP", format!("http://{address}")),

@@ -99,6 +99,7 @@ fn serve(
     }
     let sealer =
         Sealer::open(start.data())?.context("secret.key is missing: put it back from a backup")?;
+    start.generate_admin_token(&sealer)?;
     let (sealer, is_long_down) = (Arc::new(sealer), Arc::<AtomicBool>::default());
     let node = NodeLink::External { bus: Arc::clone(bus), is_long_down: Arc::clone(&is_long_down) };
     let joined = match join(start, bus, &producer, node, &sealer, &signals.stop) {

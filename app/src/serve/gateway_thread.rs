@@ -28,6 +28,7 @@ use protocol::command::Origin;
 use sdk::Credentials;
 use store::Lock;
 use tokio::sync::watch;
+use tracing::warn;
 
 use super::bots::Bots;
 use super::demo_tls::{self, Ed25519Key};
@@ -40,8 +41,9 @@ use super::start::Startup;
 use super::threads::{joined, spawn};
 use super::view_snapshots::ViewThread;
 use super::views::stored_order_books;
-use super::{certificate, demo, history_pool, web_ui};
+use super::{certificate, demo, exchange_env, history_pool, trading_hours, web_ui};
 use crate::contact::reachable;
+use crate::discovery::EXCHANGE_ENV;
 use crate::logging::banner;
 
 /// A subfolder of the data folder. The gateway that holds its lock runs the demo's bots and has its address
@@ -96,6 +98,13 @@ impl JoinedGateway {
     }
 }
 
+fn example_symbol(state: &VenueState) -> String {
+    const USUAL: &str = "BTCUSDT";
+    let mut spot = state.instruments.keys().filter(|symbol| !state.contracts.contains_key(symbol));
+    let usual = spot.clone().find(|symbol| symbol.as_str() == USUAL);
+    usual.or(spot.next()).map_or(USUAL, |symbol| symbol.as_str()).to_lowercase()
+}
+
 fn fair_prices(gateway: Weak<Gateway>) -> bots::FairPrices {
     Arc::new(move |symbol| {
         let gateway = gateway.upgrade()?;
@@ -133,8 +142,12 @@ pub(super) struct GatewayThread {
     generated_venues: Option<GeneratedVenues>,
     demo: Option<(demo::Keys, Lock)>,
     pub(super) ed25519_key: Option<Ed25519Key>,
+    /// The configured keys whose secrets are generated.
+    generated_keys: Vec<Credentials>,
     /// The symbols of `/fapi`.
     contracts: Vec<String>,
+    /// A spot symbol as it is written in the names of streams.
+    example_symbol: String,
     /// What the venue lacks before anyone can trade.
     lacks: Option<&'static str>,
     pub(super) address: SocketAddr,
@@ -220,7 +233,9 @@ impl GatewayThread {
             generated_venues: start.generated_venues.clone(),
             demo,
             ed25519_key,
+            generated_keys: exchange_env::generated_keys(&start.config, sealer)?,
             contracts: state.contracts.values().map(|it| it.name.to_string()).collect(),
+            example_symbol: example_symbol(&state),
             lacks,
             address,
             origin,
@@ -252,7 +267,10 @@ impl GatewayThread {
             (Role::Streams, format!("streams        ws://{address}/ws  ws://{address}/stream")),
             (
                 Role::Streams,
-                format!("over HTTP      http://{address}/stream/sse?streams=btcusdt@trade"),
+                format!(
+                    "over HTTP      http://{address}/stream/sse?streams={}@trade",
+                    self.example_symbol
+                ),
             ),
             (Role::All, format!("page           http://{address}/")),
             (Role::Api, format!("admin API      http://{address}{admin}")),
@@ -306,8 +324,45 @@ impl GatewayThread {
         }
         if let Some((keys, _)) = &self.demo {
             self.announce_demo(start, keys, has_new_keys)?;
+        } else if start.demo.is_none() && local.gateway.role != Role::Streams {
+            // A full disk must not prevent the start.
+            self.announce_exchange(start).unwrap_or_else(|error| warn!("{error:#}"));
+        }
+        if let Some(gateway) = self.gateway.upgrade() {
+            let core = gateway.views();
+            trading_hours::announce(start, &core.views, core.now());
         }
         Ok(())
+    }
+
+    fn announce_exchange(&self, start: &Startup<'_>) -> Result<()> {
+        let mut more = exchange_env::key_variables(&self.generated_keys);
+        more.extend(self.protocol_variables(start)?);
+        let path = exchange_env::write(start, self.address, &more)?;
+        let secrets = if self.generated_keys.is_empty() { "" } else { " and generated secrets" };
+        banner!(
+            "  in a shell     set -a; . {}; set +a    # addresses{secrets}",
+            shell_word(&path.to_string_lossy())
+        );
+        Ok(())
+    }
+
+    /// The addresses of TLS, FIX and ITCH.
+    fn protocol_variables(&self, start: &Startup<'_>) -> Result<Vec<(String, String)>> {
+        let mut variables = Vec::new();
+        if start.has_tls() {
+            let ca = certificate::ca_file(&start.config.local);
+            variables.extend(demo_tls::variables(
+                &[reachable(self.address).to_string()],
+                ca.as_deref(),
+            )?);
+        }
+        let fix = self.fix_addresses.iter().map(|(role, address)| (*role, reachable(*address)));
+        variables.extend(fix_ports::variables(&[fix.collect()]));
+        if let Some((_, addresses)) = &start.itch {
+            variables.extend(crate::itch::addresses::variables(addresses));
+        }
+        Ok(variables)
     }
 
     fn announce_demo(
@@ -321,15 +376,12 @@ impl GatewayThread {
         let reference = start.demo.as_ref().map_or_else(String::new, demo::reference_price);
         let (addresses, mut more) = (std::slice::from_ref(&address), Vec::new());
         more.extend(demo::futures_variable(self.contracts.iter().map(String::as_str)));
-        if start.has_tls() {
-            let ca = certificate::ca_file(&start.config.local);
-            more.extend(demo_tls::variables(addresses, ca.as_deref())?);
-        }
+        more.extend(self.protocol_variables(start)?);
         if let Some(key) = self.ed25519_key.as_ref().filter(|_| start.has_ed25519_key()) {
             more.extend(key.variables(start.data())?);
         }
-        more.extend(fix_ports::variables(std::slice::from_ref(&self.fix_addresses)));
-        more.extend(start.itch.iter().flat_map(|(_, it)| crate::itch::addresses::variables(it)));
+        // It would name the address of an earlier start without the demo.
+        let _ = std::fs::remove_file(start.data().join(EXCHANGE_ENV));
         let path = demo::write_env(start.data(), addresses, keys, &reference, token, &more)?;
         banner!("  demo           keys and addresses in {}", path.display());
         banner!("  in a shell     set -a; . {}; set +a", shell_word(&path.to_string_lossy()));

@@ -32,10 +32,11 @@ use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
 use super::supervisor::Supervisor;
 use super::view_snapshots::{FrozenViews, ViewSnapshots};
-use super::{cluster, publishing};
+use super::{cluster, host, publishing};
 use crate::feed::serving::RunningFeed;
 use crate::logging::banner;
 use crate::report::serving::RunningReport;
+use crate::start_record::StartRecord;
 
 /// How often the main thread checks signals and the other threads.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -86,6 +87,8 @@ impl Server {
         // The event store.
         let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } =
             start.recover(port.as_ref(), signals)?;
+        start.generate_admin_token(&sealer)?;
+        record_start(start);
         // The sequencer, replication, the order manager and the matching engine.
         let pipeline = Pipeline::start(start, node, sequence, sealer)?;
         let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
@@ -148,6 +151,9 @@ impl Server {
                 banner!("outcry {} runs the node of {data}", env!("CARGO_PKG_VERSION"));
                 banner!("  for clients    outcry run gateway --data {data}{demo}");
             }
+        }
+        if let Some(placement) = host::engine_placement(&self.running.handle()) {
+            banner!("  engine         {placement}");
         }
         if let Some((_, addresses)) = &start.itch {
             itch_feed::announce(addresses, start.data(), start.args.demo && start.has_gateway);
@@ -324,6 +330,18 @@ impl Server {
         report?;
         info!("stopped");
         Ok(())
+    }
+}
+
+/// A full disk must not prevent the start, at which orders can be canceled.
+fn record_start(start: &Startup<'_>) {
+    let record = StartRecord {
+        working_folder: std::fs::canonicalize(".").ok(),
+        is_private: start.config.local.is_private,
+        is_standby: start.is_standby,
+    };
+    if let Err(error) = record.write(start.data()) {
+        warn!("{error:#}");
     }
 }
 

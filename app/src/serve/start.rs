@@ -9,6 +9,7 @@ use bus::Readers;
 use config::{Config, Names};
 use gateway_core::options::Time;
 use node::LogGap;
+use node::seal::Sealer;
 use replication::{Clock, RecordedClock, SystemClock};
 use rustix::fs::Access;
 use tracing::warn;
@@ -75,9 +76,13 @@ impl<'a> Startup<'a> {
         if let Some(listen) = &args.listen {
             settings.set.push(format!("server.listen={listen}"));
         }
+        if let Some(Some(core)) = args.pin.core {
+            settings.set.push(format!("threads.cores={core}"));
+        }
         let names =
             if args.demo || !markets.is_empty() { Names::AlsoOthers } else { Names::OfFile };
         let mut config = load_with_names(&settings, None, names)?;
+        config.local.chooses_core |= args.pin.core.is_some() && config.local.cores.is_empty();
         for book in &markets.feed {
             config.local.feed.sources.extend(expand_source(book)?);
         }
@@ -134,7 +139,7 @@ impl<'a> Startup<'a> {
         let admin_token = config.local.admin_token.clone();
         if has_gateway && admin_token.as_ref().is_some_and(|it| it.len() < TOKEN_LENGTH_MIN) {
             warn!(
-                "warning: admin.token has fewer than {TOKEN_LENGTH_MIN} characters, so it can be \
+                "admin.token has fewer than {TOKEN_LENGTH_MIN} characters, so it can be \
                  guessed; `openssl rand -hex 24` makes a good one"
             );
         }
@@ -163,6 +168,16 @@ impl<'a> Startup<'a> {
             clock_requests: Arc::default(),
             embedding: None,
         })
+    }
+
+    /// Applies `admin.generate_token`, once the data folder has its key.
+    pub(super) fn generate_admin_token(&mut self, sealer: &Sealer) -> Result<()> {
+        if self.config.local.generates_admin_token && self.admin_token.is_none() {
+            // All nodes of a cluster have the same key, and so the same token.
+            self.admin_token =
+                Some(demo::to_alphanumeric(sealer.digest(&[b"generated admin token"])?));
+        }
+        Ok(())
     }
 
     /// Errors: this is a demo, and other machines could reach the address.

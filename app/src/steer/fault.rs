@@ -39,7 +39,7 @@ pub enum Fault {
 pub fn fault(command: &Fault, out: &mut dyn Write) -> Result<()> {
     match command {
         Fault::Add { name, fields, settings } => {
-            let client = AdminClient::of(settings)?;
+            let client = AdminClient::of(settings, super::CHANGE)?;
             let rules = if fields.is_empty() {
                 let hint = "To add a rule of your own, give its fields, such as on=order.place";
                 scenario_rules(name).map_err(|error| anyhow!("{error:#}\n{hint}."))?
@@ -56,9 +56,9 @@ pub fn fault(command: &Fault, out: &mut dyn Write) -> Result<()> {
             }
         }
         Fault::Remove { name, settings, .. } => {
-            remove(name.as_deref(), &AdminClient::of(settings)?, out)?
+            remove(name.as_deref(), &AdminClient::of(settings, super::CHANGE)?, out)?
         }
-        Fault::List(settings) => list(&AdminClient::of(settings)?, out)?,
+        Fault::List(settings) => list(&AdminClient::of(settings, super::WATCH)?, out)?,
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! The commands with which the owner of a bot watches and steers a running exchange (docs/guides/watch-a-bot.md).
 
 mod fault;
+mod phase;
 mod price;
 mod requests;
 
@@ -16,9 +17,14 @@ use serde_json::{Value, json};
 use crate::arguments::Settings;
 use crate::contact::{AdminClient, Rejected};
 use crate::demo_account::ACCOUNT;
+use crate::which_exchange::{Purpose, Role};
 pub use fault::{Fault, fault};
+pub use phase::{Phase, phase};
 pub use price::{Move, move_price};
 pub use requests::{Requests, requests};
+
+const CHANGE: Purpose = Purpose::Change(Role::Primary);
+const WATCH: Purpose = Purpose::Watch(Role::Primary);
 
 #[derive(Debug, Args)]
 pub struct Deposit {
@@ -37,7 +43,7 @@ pub struct Deposit {
 }
 
 pub fn deposit(args: &Deposit, out: &mut dyn Write) -> Result<()> {
-    let client = AdminClient::of(&args.settings)?;
+    let client = AdminClient::of(&args.settings, CHANGE)?;
     for (asset, amount) in &args.funds {
         let body = json!({
             "account": args.account, "asset": asset.as_str(), "amount": amount.to_string(),
@@ -62,6 +68,9 @@ fn advice_for_unknown_name(client: &AdminClient, account: &str) -> Option<String
     let names = accounts.as_array()?.iter().filter_map(|entry| entry["name"].as_str());
     if names.clone().any(|name| name == account) {
         return Some("no symbol has it; to create it, add --new-asset".to_owned());
+    }
+    if account == ACCOUNT {
+        return Some(format!("name the account with --account; {}", choices(account, names)));
     }
     Some(choices(account, names))
 }

@@ -33,7 +33,7 @@ pub struct Move {
 }
 
 pub fn move_price(args: &Move, out: &mut dyn Write) -> Result<()> {
-    let client = AdminClient::of(&args.settings)?;
+    let client = AdminClient::of(&args.settings, super::CHANGE)?;
     let instrument = find(&client, &args.symbol)?;
     let symbol = instrument["symbol"].as_str().unwrap_or_default();
     let path = format!("instruments/{}", encoded(symbol));

@@ -44,7 +44,7 @@ pub struct Requests {
 
 /// Follows until a stop signal or the end of the exchange. Then it lists the bots' problems.
 pub fn requests(args: &Requests, signals: &Signals, out: &mut dyn Write) -> Result<()> {
-    let client = AdminClient::of(&args.settings)?;
+    let client = AdminClient::of(&args.settings, super::WATCH)?;
     let mut newest_of_node = BTreeMap::new();
     for base in client.running_nodes()? {
         let page = client.request_at(&base, "GET", "requests", &Value::Null)?;

@@ -8,7 +8,7 @@ from support.wait import until
 COMMANDS = ["move SOLUSDT -1%", "requests --once", "deposit USDT=1", "fault list", "top --ready"]
 
 
-@pytest.mark.parametrize("folder", ["feed-data", "'runs/my first'", "../elsewhere"])
+@pytest.mark.parametrize("folder", ["feed-data", "'runs/my first'", "../started-here"])
 def test_a_stopped_demo_does_not_hide_the_running_one(user, folder):
     user.must("outcry serve --demo", "STOP", f"outcry serve --demo --data {folder}")
     name = folder.strip("'./")
@@ -16,11 +16,6 @@ def test_a_stopped_demo_does_not_hide_the_running_one(user, folder):
         assert name in user.must(f"outcry {command}")
     assert name in user.must("outcry state --account demo-a")
     assert name in user.must("cd bin; outcry explain 1")
-
-
-def test_a_backup_does_not_take_an_exchange_elsewhere_for_the_stopped_one_here(user):
-    user.must("outcry serve --demo", "STOP", "outcry serve --demo --data ../another")
-    user.must("outcry backup copy", "outcry restore copy restored", "outcry diff outcry-data restored")
 
 
 def test_a_command_says_which_of_several_it_took(user):

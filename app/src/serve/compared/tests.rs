@@ -33,7 +33,7 @@ const LOCAL_SETTINGS: &[(&str, &str)] = &[
 ];
 
 /// They only name settings, or concern the process.
-const LOCAL_FLAGS: &str = "config data set listen ready-file with-parent";
+const LOCAL_FLAGS: &str = "config stocks pin data set listen ready-file with-parent";
 const FLAGS_OF_RECORDINGS: &str = "market funding-rate timezone interval date-order mark spread slippage depth speed \
                                    from to loop now lockstep own-clock";
 /// Together these have every compared flag, in the form that `flags` returns.

@@ -4,6 +4,7 @@ use std::fs;
 
 use clap::Parser;
 use outcry::cli::{Cli, Command};
+use outcry::which_exchange::Purpose;
 
 use super::{ExplainOptions, explain};
 use crate::manual::{blocks, command_line, fits, read};
@@ -28,7 +29,7 @@ fn the_page_shows_what_its_examples_say() {
                     outcry::commands::simulate(&args, &Default::default()).unwrap();
                 }
                 Command::Explain { data, all, json } => {
-                    let (data, order) = data.split().unwrap();
+                    let (data, order) = data.split(Purpose::ReadLogs).unwrap();
                     explain(&data, order.to_str().unwrap(), ExplainOptions { all, json }, &mut out)
                         .unwrap();
                     explained += 1;

@@ -12,7 +12,7 @@ use super::child::PROGRAM;
 /// Short enough to cause a warning.
 const TOKEN: &str = "hunter2";
 const BANNER: &str = "serves on http://127.0.0.1:";
-const WARNING: &str = "warning: admin.token has fewer than";
+const WARNING: &str = "admin.token has fewer than";
 
 /// Starts a server and stops it. Returns its standard output and standard error.
 fn serve(format: &str, rust_log: &str) -> (String, String) {

@@ -45,7 +45,7 @@ class Process:
         command += ["--data", str(self.data), "--ready-file", str(ready), *self._options]
         self._extras.prepare(self.data)
         # A variable, because an older program would reject the setting.
-        env = {**os.environ, "OUTCRY_DEMO_EXTRAS": self._extras.setting}
+        env = {**os.environ, "OUTCRY_DEMO_EXTRAS": self._extras.setting, "OUTCRY_DATA_PRIVATE": "true"}
         with (self.folder / "log").open("ab") as log:
             # The server exits when its standard input closes, which happens when this process exits.
             self._child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log, env=env)

@@ -1,0 +1,44 @@
+//! The file `started` in a data folder: the facts of its last start by which commands choose an exchange.
+
+use std::fs;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use cli_support::atomic_file::write_atomically;
+use serde_json::{Value, json};
+
+const NAME: &str = "started";
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct StartRecord {
+    /// The folder from which the exchange was started.
+    pub(crate) working_folder: Option<PathBuf>,
+    /// The setting `data.private`.
+    pub(crate) is_private: bool,
+    pub(crate) is_standby: bool,
+}
+
+impl StartRecord {
+    /// A folder that an earlier release has started has no record, and gets the defaults.
+    pub(crate) fn read(data: &Path) -> StartRecord {
+        let bytes = fs::read(data.join(NAME)).unwrap_or_default();
+        let record: Value = serde_json::from_slice(&bytes).unwrap_or_default();
+        StartRecord {
+            working_folder: record["workingFolder"].as_str().map(PathBuf::from),
+            is_private: record["isPrivate"] == true,
+            is_standby: record["isStandby"] == true,
+        }
+    }
+
+    pub(crate) fn write(&self, data: &Path) -> Result<()> {
+        let record = json!({
+            "workingFolder": self.working_folder.as_deref().and_then(Path::to_str),
+            "isPrivate": self.is_private,
+            "isStandby": self.is_standby,
+        });
+        let path = data.join(NAME);
+        write_atomically(&path, 0o600, |file| writeln!(file, "{record}"))
+            .with_context(|| format!("cannot write {}", path.display()))
+    }
+}
