@@ -2,6 +2,10 @@
 
 set -a; . outcry-data/demo.env; set +a
 python3 fix_standard_order.py
+
+With arguments it only places one limit order, here with KEY_B:
+
+python3 fix_standard_order.py B sell 10 STK001 20.05
 """
 
 import os
@@ -15,6 +19,7 @@ from pathlib import Path
 import quickfix
 
 TIMEOUT_SECONDS = 30
+SIDES = {"buy": "1", "sell": "2"}
 SETTINGS = """
 [DEFAULT]
 ConnectionType=initiator
@@ -38,8 +43,10 @@ SocketConnectPort={port}
 class Trader(quickfix.Application):
     """QuickFIX calls these methods on its own thread."""
 
-    def __init__(self) -> None:
+    def __init__(self, key_letter: str) -> None:
         super().__init__()
+        self.key = os.environ[f"KEY_{key_letter}"]
+        self.secret = os.environ[f"SECRET_{key_letter}"]
         self.logons: queue.Queue[quickfix.SessionID] = queue.Queue()
         self.received: queue.Queue[dict[str, str]] = queue.Queue()
 
@@ -52,8 +59,8 @@ class Trader(quickfix.Application):
 
     def toAdmin(self, message: quickfix.Message, session: quickfix.SessionID) -> None:
         if message.getHeader().getField(35) == "A":
-            message.setField(553, os.environ["KEY_A"])
-            message.setField(554, os.environ["SECRET_A"])
+            message.setField(553, self.key)
+            message.setField(554, self.secret)
 
     def fromAdmin(self, message: quickfix.Message, session: quickfix.SessionID) -> None:
         if message.isSetField(58):
@@ -78,24 +85,39 @@ class Trader(quickfix.Application):
         print(report)
 
 
+def place_change_cancel(trader: Trader, session: quickfix.SessionID) -> None:
+    first, second, third = (f"example-{time.time_ns()}-{number}" for number in range(3))
+    price = round(Decimal(os.environ["REF_PRICE"]) * Decimal("0.9"))
+    # A limit order (40=2) to buy (54=1).
+    order = {55: os.environ["SYMBOL"], 54: "1", 40: "2", 38: "1", 44: str(price)}
+    trader.request(session, "D", order | {11: first}, "0")
+    trader.request(session, "G", order | {11: second, 41: first, 44: str(price - 1)}, "5")
+    trader.request(session, "F", {11: third, 41: second, 55: order[55], 54: "1", 38: "1"}, "4")
+
+
+def place(trader: Trader, session: quickfix.SessionID, side: str, quantity: str, symbol: str, price: str) -> None:
+    order = {11: f"example-{time.time_ns()}", 55: symbol, 54: SIDES[side], 40: "2", 38: quantity, 44: price}
+    trader.request(session, "D", order, "0")
+
+
 def main() -> None:
+    key_letter, *order = sys.argv[1:] or ["A"]
+    if order and (len(order) != 4 or order[0] not in SIDES):
+        raise SystemExit(__doc__)
     host, port = os.environ["FIX_OE"].rsplit(":", 1)
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "quickfix.cfg")
         path.write_text(SETTINGS.format(prefix=sys.prefix, host=host, port=port))
         settings = quickfix.SessionSettings(str(path))
-    trader, store = Trader(), quickfix.MemoryStoreFactory()
+    trader, store = Trader(key_letter), quickfix.MemoryStoreFactory()
     initiator = quickfix.SocketInitiator(trader, store, settings)
     initiator.start()
     try:
         session = trader.logons.get(timeout=TIMEOUT_SECONDS)
-        first, second, third = (f"example-{time.time_ns()}-{number}" for number in range(3))
-        price = round(Decimal(os.environ["REF_PRICE"]) * Decimal("0.9"))
-        # A limit order (40=2) to buy (54=1).
-        order = {55: os.environ["SYMBOL"], 54: "1", 40: "2", 38: "1", 44: str(price)}
-        trader.request(session, "D", order | {11: first}, "0")
-        trader.request(session, "G", order | {11: second, 41: first, 44: str(price - 1)}, "5")
-        trader.request(session, "F", {11: third, 41: second, 55: order[55], 54: "1", 38: "1"}, "4")
+        if order:
+            place(trader, session, *order)
+        else:
+            place_change_cancel(trader, session)
     finally:
         initiator.stop()
 
