@@ -14,7 +14,7 @@ use serde_json::Value;
 use crate::arguments::Settings;
 use crate::commands::load_with_names;
 use crate::discovery::{self, Exchange};
-use crate::which_exchange::{Purpose, choose, running_advice};
+use crate::which_exchange::{Purpose, choose, data_flag, running_advice};
 
 /// Longer than any admin route waits before it responds.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -47,7 +47,11 @@ impl Contact {
         let has_folder = config.is_given("data.directory") || settings.config.is_some();
         let folder = has_folder.then_some(config.local.data_directory.as_path());
         if names_address(settings, &config) {
-            return Contact::at_address(&config.local, folder);
+            let contact = Contact::at_address(&config.local, folder)?;
+            if config.local.admin_token.is_none() && has_address_in_file(&config) {
+                contact.check_is_of(&Exchange::at(&config.local.data_directory))?;
+            }
+            return Ok(contact);
         }
         let found =
             choose(folder, purpose).and_then(|exchange| Contact::of_exchange(exchange, purpose));
@@ -108,6 +112,20 @@ impl Contact {
         Ok(Contact { bases: vec![base], nodes, token, local })
     }
 
+    /// Errors: another exchange has taken the address of this one, and its token would be accepted there.
+    fn check_is_of(&self, named: &Exchange) -> Result<()> {
+        let Some((found, _)) = self.local.as_ref().filter(|_| named.has_log()) else {
+            return Ok(());
+        };
+        ensure!(
+            found.is_same(named),
+            "the configuration names the exchange in {}, but another one has its address; for that one, use {}",
+            named.folder.display(),
+            data_flag(&found.folder)
+        );
+        Ok(())
+    }
+
     pub(crate) fn need_token(&self) -> Result<&str> {
         self.token.as_deref().with_context(|| match &self.local {
             Some((exchange, _)) => format!(
@@ -125,14 +143,15 @@ impl Contact {
 /// Whether `server.listen` names the exchange. The flag `--data` is more specific than a file's address, because
 /// several nodes may share the file.
 fn names_address(settings: &Settings, config: &Config) -> bool {
-    let is_from_file = config
-        .effective()
-        .iter()
-        .any(|value| value.key == "server.listen" && matches!(value.source, Source::File(_)));
     let has_own_address = |data: &Path| Exchange::at(data).env_file().exists();
     config.is_given("server.listen")
         && config.local.listen.port() != 0
-        && !(is_from_file && settings.data.as_deref().is_some_and(has_own_address))
+        && !(has_address_in_file(config) && settings.data.as_deref().is_some_and(has_own_address))
+}
+
+fn has_address_in_file(config: &Config) -> bool {
+    let mut values = config.effective().iter();
+    values.any(|value| value.key == "server.listen" && matches!(value.source, Source::File(_)))
 }
 
 pub(crate) struct AdminClient {

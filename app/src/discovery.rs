@@ -60,6 +60,12 @@ impl Exchange {
         NodeFile::exists(&self.data)
     }
 
+    /// Whether both have the same data folder, or are nodes of one cluster.
+    pub(crate) fn is_same(&self, other: &Exchange) -> bool {
+        self.cluster.is_some() && self.cluster == other.cluster
+            || fs::canonicalize(&self.data).ok() == fs::canonicalize(&other.data).ok()
+    }
+
     pub(crate) fn is_demo(&self) -> bool {
         let file = self.env_file();
         file.ends_with(DEMO_ENV) && file.exists()

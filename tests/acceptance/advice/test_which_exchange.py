@@ -138,3 +138,12 @@ def test_a_command_that_could_do_harm_never_looks_elsewhere(user, command):
     result = user.take(f"outcry {command}")
     assert not result.has_succeeded
     assert "this folder has no exchange" in result.text
+
+
+def test_a_file_does_not_lead_to_another_exchange_that_has_taken_its_address(user):
+    user.must("outcry serve --stocks", "outcry phase closed --config stocks.toml", "STOP", "mkdir ../other")
+    assert user.serve("env -C ../other outcry serve --stocks").has_succeeded
+    for command in ["phase trading", "deposit USD=1 --account bob", "top --ready", "load --seconds 1"]:
+        result = user.take(f"outcry {command} --config stocks.toml")
+        assert not result.has_succeeded
+        assert "another one has its address" in result.text
