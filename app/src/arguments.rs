@@ -488,6 +488,8 @@ pub enum Bench {
     Engine(BenchEngine),
     /// Start an exchange and compare order latency over shared memory and over the WebSocket API
     Colo(BenchColo),
+    /// Start a stock exchange under load, and measure how late another process reads its events
+    Follower(BenchFollower),
 }
 
 #[derive(Debug, Args)]
@@ -500,6 +502,19 @@ pub struct BenchColo {
     pub rounds: u8,
     /// Override a setting of the exchange, as in `--set log.durability=async`; by default its logs
     /// are kept in memory
+    #[arg(long = "set", value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct BenchFollower {
+    /// Orders per second; cancels count too
+    #[arg(long, default_value_t = 43_000, value_parser = clap::value_parser!(u64).range(1_000..=1_000_000))]
+    pub rate: u64,
+    /// Duration of the load
+    #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(5..=3_600))]
+    pub seconds: u64,
+    /// Override a setting of the exchange
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
 }

@@ -17,8 +17,8 @@ use outcry::repair_clock::repair_clock;
 use outcry::signals::{self, signals};
 use outcry::which_exchange::Purpose;
 use outcry::{
-    admin, backtest, bench_colo, bundle, cluster, commands, copies, doctor, image, load, logging,
-    markets, repair, replay, report, report_query, serve, steer, top,
+    admin, backtest, bench_colo, bench_follower, bundle, cluster, commands, copies, doctor, image,
+    load, logging, markets, repair, replay, report, report_query, serve, steer, top,
 };
 use tracing::warn;
 
@@ -245,6 +245,9 @@ fn run(command: Command) -> Result<u8> {
         Command::Feed(Feed::Replay(args)) => feed::replay(&args, &signals()?, out)?,
         Command::Bench(Bench::Colo(args)) => {
             bench_colo::run(&args, &signals()?, out).map(|()| true)?
+        }
+        Command::Bench(Bench::Follower(args)) => {
+            bench_follower::run(&args, &signals()?, out).map(|()| true)?
         }
         Command::Bench(Bench::Engine(args)) => {
             workload::bench_engine(&args.ops, args.book_only, out).map(|()| true)?
