@@ -94,7 +94,7 @@ def test_it_uses_the_exchange_of_a_data_folder_and_changes_nothing_outside(shell
             read inside; outside > during; : > done
             [ "$inside" = "$KEY_A $SECRET_A 1000 {{}}" ])
         cmp before during""")
-    assert "no exchange responds" in shell.run("outcry exec --data data -- true", status=125)
+    assert "is stopped" in shell.run("outcry exec --data data -- true", status=125)
 
 
 def test_input_signals_and_the_exit_status_pass_through_and_nothing_is_left(shell):
