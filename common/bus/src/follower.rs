@@ -20,6 +20,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// A node that restarts rewrites the end of its log, so reading may fail for a moment. A failure is reported once the
 /// node has published this many times since it began, which takes an idle node as many seconds.
 const PUBLICATIONS_UNTIL_FAILURE: u32 = 4;
+/// Shared files that cannot be opened for this many checks are damaged, or of a newer version.
+const FAILED_OPENS_MAX: u32 = 50;
 
 /// What a follower delivers.
 #[derive(Debug)]
@@ -59,6 +61,8 @@ pub struct EventFollower {
     checked: Instant,
     /// The published positions that were seen since reading began to fail.
     failed_at: Vec<u64>,
+    /// How often in a row the shared files could not be opened.
+    failed_opens: u32,
 }
 
 /// An event's place in the log. Unlike a position, it is the same on each node and after a restart.
@@ -91,7 +95,14 @@ impl EventFollower {
     pub fn open(data: impl AsRef<Path>, from: Option<Sequence>) -> Result<EventFollower> {
         let data = data.as_ref();
         let source = Source::open(data)?;
-        let first = from.map_or(source.published().sequence + 1, |from| from.0.max(1));
+        let first = match (from, source.published().sequence) {
+            (Some(from), _) => from.0.max(1),
+            // A node that is starting has not published anything yet, although its files have events.
+            (None, 0) => {
+                cursors_at_end(&source.readers.log)?.load(CursorKind::Published).sequence + 1
+            }
+            (None, published) => published + 1,
+        };
         Ok(EventFollower {
             data: data.to_owned(),
             log_id: source.node.identity.cluster,
@@ -101,6 +112,7 @@ impl EventFollower {
             names: Names::default(),
             checked: Instant::now(),
             failed_at: Vec::new(),
+            failed_opens: 0,
         })
     }
 
@@ -121,7 +133,7 @@ impl EventFollower {
         if self.checked.elapsed() >= CHECK_INTERVAL {
             self.checked = Instant::now();
             self.log.take_if(|log| log.source.is_outdated(&self.data));
-        } else if !self.failed_at.is_empty() {
+        } else if !self.failed_at.is_empty() || self.failed_opens > 0 {
             return Ok(false);
         }
         let mut log = match self.log.take() {
@@ -129,11 +141,13 @@ impl EventFollower {
             None => {
                 let source = match Source::open(&self.data) {
                     // The node is just creating or removing its shared files.
-                    Err(error) if error.is::<Error>() && NodeFile::exists(&self.data) => {
+                    Err(error) if error.is::<Error>() && self.failed_opens < FAILED_OPENS_MAX => {
+                        self.failed_opens += 1;
                         return Ok(false);
                     }
                     source => source?,
                 };
+                self.failed_opens = 0;
                 ensure!(
                     source.node.identity.cluster == self.log_id,
                     "{} now holds another exchange: start again",

@@ -170,6 +170,21 @@ fn a_follower_reports_that_a_restore_has_removed_what_it_has_read() {
 }
 
 #[test]
+fn a_follower_reports_shared_files_that_it_cannot_open() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::quiet(folder.path(), "");
+    let mut server = setting.start();
+    let mut reader = Reader::open(&setting, None);
+    reader.poll().unwrap();
+    server.process.kill();
+    let (_, node) = bus::DataDir::existing(&setting.data()).unwrap();
+    let runtime = bus::runtime_folder(&setting.data(), &node).unwrap();
+    fs::remove_file(runtime.join("events")).unwrap();
+    let error = until("an error", || reader.poll().err());
+    assert!(error.to_string().contains("events"), "{error}");
+}
+
+#[test]
 fn the_command_prints_new_events_with_their_names_as_text_and_as_json() {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::quiet(folder.path(), "");
