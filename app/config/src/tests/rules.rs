@@ -264,7 +264,7 @@ fn mistakes_in_a_stock_exchange_are_named() {
         ("\"STK002\"", "\"STK001\"", "STK001"),
         ("lot_size =", "lot_sizes =", "lot_size"),
     ] {
-        let error = parse(&STOCKS.replace(right, wrong), "t.toml").err().expect(wrong);
+        let error = parse(&STOCKS.replace(right, wrong), "t.toml").expect_err(wrong);
         assert!(error.to_string().contains(named), "{wrong}: {error}");
     }
 }
