@@ -31,7 +31,8 @@ pub fn signals() -> Result<Signals> {
 fn stop_and_snapshot() -> Result<Signals> {
     use signal_hook::consts::{SIGINT, SIGTERM, SIGUSR1};
     let signals = Signals::default();
-    let (stop, snapshot) = (&signals.stop, &signals.snapshot);
+    let stop = &signals.stop;
+    let snapshot = &signals.snapshot;
     exit_on_second_interrupt().context("cannot catch a signal")?;
     for (signal, flag) in [(SIGTERM, stop), (SIGINT, stop), (SIGUSR1, snapshot)] {
         signal_hook::flag::register(signal, Arc::clone(flag)).context("cannot catch a signal")?;

@@ -55,12 +55,10 @@ pub fn lower_thread_priority() {
 
 pub fn pin_thread(core: usize) -> io::Result<()> {
     require_linux("pinning", "leave threads.cores empty")?;
-    match core_affinity::set_for_current(core_affinity::CoreId { id: core }) {
-        true => Ok(()),
-        false => {
-            Err(io::Error::other(format!("choose one of the allowed cores, {:?}", allowed_cores())))
-        }
+    if core_affinity::set_for_current(core_affinity::CoreId { id: core }) {
+        return Ok(());
     }
+    Err(io::Error::other(format!("choose one of the allowed cores, {:?}", allowed_cores())))
 }
 
 /// The cores on which this thread may run.

@@ -1,4 +1,4 @@
-//! Where the matching engine runs.
+//! The matching engine's thread and its CPU affinity, for the banner and the admin API.
 
 use std::fmt;
 

@@ -32,13 +32,12 @@ pub(crate) struct Extra {
 
 impl Extra {
     pub(crate) fn new(terms: OrderTerms, list: OrderListId, requested_price: Price) -> Extra {
-        let (shown, held) = (Quantity::ZERO, Amount::ZERO);
         Extra {
             terms,
             list,
             requested_price,
-            shown,
-            held,
+            shown: Quantity::ZERO,
+            held: Amount::ZERO,
             is_funded: false,
             reserved_rate: None,
             trailing: Stamp(0),

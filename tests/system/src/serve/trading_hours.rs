@@ -72,7 +72,7 @@ fn the_first_order_after_a_downtime_meets_the_current_phase() {
     assert_eq!(response.json()["msg"], "Market is closed.");
 }
 
-/// With `sync`, the log is seldom idle, and an idle log used to be the only one that got ticks.
+/// With `sync`, the log is seldom idle, so the close depends on the tick before each second's first batch.
 #[test]
 fn no_order_is_accepted_after_the_close_while_the_log_is_busy() {
     let folder = tempfile::tempdir().unwrap();
