@@ -30,6 +30,10 @@ impl Latencies {
         self.0.saturating_record(nanoseconds.max(1));
     }
 
+    pub fn add(&mut self, other: &Latencies) {
+        self.0.add(&other.0).expect("all histograms have the same bounds");
+    }
+
     pub fn percentiles(&self) -> Percentiles {
         Percentiles {
             count: self.0.len(),
@@ -75,7 +79,9 @@ impl fmt::Display for Percentiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:>12}", self.count)?;
         for ns in [self.p50_ns, self.p90_ns, self.p99_ns, self.p999_ns, self.max_ns] {
-            write!(f, "{:>12}", microseconds(ns))?;
+            let time = if self.count == 0 { "-".to_owned() } else { microseconds(ns) };
+            // The space keeps times of ten seconds and more apart.
+            write!(f, " {time:>11}")?;
         }
         Ok(())
     }
@@ -99,6 +105,15 @@ mod tests {
         assert_eq!(percentiles.p50_ns / 1_000, 500);
         assert_eq!(percentiles.p99_ns / 1_000, 990);
         assert_eq!(microseconds(12_345), "12.3us");
+    }
+
+    #[test]
+    fn a_row_keeps_long_times_apart_and_shows_none_without_a_count() {
+        let mut latencies = Latencies::new();
+        let cells = |latencies: &Latencies| latencies.percentiles().to_string();
+        assert!(cells(&latencies).split_whitespace().eq(["0", "-", "-", "-", "-", "-"]));
+        latencies.record(42_000_000_000);
+        assert_eq!(cells(&latencies).split_whitespace().count(), 6);
     }
 
     #[test]
