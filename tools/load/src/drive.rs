@@ -33,6 +33,7 @@ use super::pauses::PauseWatch;
 use super::report::{Counts, LoadReport, Progress};
 use super::schedule::Schedule;
 use crate::fix_client::{self, FixConnection};
+use crate::sbe_messages::read_fix_report;
 use crate::session::{
     MESSAGE_BYTES_MAX, RawConnection, SETUP_TIMEOUT, SessionError, cancel_all, log_on, subscribe,
     subscribe_in_sbe,
@@ -341,7 +342,10 @@ impl LoadDriver {
         let sockets = self.connections.iter().map(|it| it.stream.socket());
         let mut sockets = Vec::from_iter(sockets.map(|it| PollFd::new(it, PollFlags::IN)));
         // TLS may hold input that the socket no longer shows.
-        let is_tls = self.options.ws.starts_with("wss") || self.options.fix.is_some();
+        let is_tls = match &self.options.fix {
+            Some(fix) => fix.address.is_tls(),
+            None => self.options.ws.starts_with("wss"),
+        };
         let reads_all = is_tls || poll(&mut sockets, Some(&Timespec::default())).is_err();
         (0..sockets.len()).filter(|at| reads_all || !sockets[*at].revents().is_empty()).collect()
     }
@@ -550,7 +554,11 @@ impl Receiver {
             let account = connection.is_primary.then_some(connection.account);
             let is_sbe = link.session.is_sbe;
             while let Some(bytes) = fix_client::next_message(&mut connection.input, is_sbe)? {
-                if is_sbe && self.read_fix_sbe_report(link, bytes, account, flow, received_ns) {
+                let report =
+                    if is_sbe { read_fix_report(bytes) } else { fix_link::read_report(bytes) };
+                if report.is_some_and(|report| {
+                    self.count_fix_report(link, report, account, flow, received_ns)
+                }) {
                     continue;
                 }
                 let text = fix_client::as_text(bytes, is_sbe)?;

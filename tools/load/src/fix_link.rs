@@ -1,17 +1,21 @@
 //! The load generator's connections over FIX: requests, and the reports that count as their responses.
 
+use std::cmp::Ordering;
 use std::collections::VecDeque;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use fix::time::Precision;
 use fix::{Message, msg_type, parse_number, tag};
+use memchr::memchr;
+use memchr::memmem::Finder;
 use protocol::Stamp;
 use sbe::Writer;
 use sbe::template::fix::{NEW_ORDER_SINGLE, ORDER_CANCEL_REQUEST};
 
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
 use crate::fix_client::{FixAddress, FixConnection, FixKey, FixSession};
-use crate::sbe_messages::sbe_block_length;
+use crate::sbe_messages::{FixReport, OrderState, sbe_block_length};
 use crate::session::SessionError;
 
 /// The timeout of the Logon.
@@ -157,7 +161,14 @@ impl FixLink {
 
     fn position_of(&self, client_order_id: &[u8]) -> Option<usize> {
         let number = parse_number(client_order_id.strip_prefix(self.prefix.as_bytes())?)?;
-        self.in_flight.binary_search_by_key(&number, |(number, ..)| *number).ok()
+        // Nearly every report is for the oldest request, or for an order that has had its response.
+        match number.cmp(&self.in_flight.front()?.0) {
+            Ordering::Less => None,
+            Ordering::Equal => Some(0),
+            Ordering::Greater => {
+                self.in_flight.binary_search_by_key(&number, |(number, ..)| *number).ok()
+            }
+        }
     }
 
     /// Returns the request that a message is the response to. For an order that trades at once, that is its last
@@ -165,7 +176,9 @@ impl FixLink {
     #[inline]
     pub(super) fn response(&mut self, message: &Message<'_>) -> Option<FixResponse> {
         let kind = message.msg_type();
-        if kind == msg_type::EXECUTION_REPORT && status(message) != "REJECTED" {
+        let is_rejection =
+            [tag::ORD_STATUS, tag::EXEC_TYPE].iter().any(|tag| message.get(*tag) == Some(b"8"));
+        if kind == msg_type::EXECUTION_REPORT && !is_rejection {
             let number = self.response_to_report(message.get(tag::CL_ORD_ID)?, is_open(message));
             return number.map(FixResponse::Report);
         }
@@ -179,6 +192,31 @@ impl FixLink {
         let (number, ..) = self.in_flight.remove(at?)?;
         Some(FixResponse::Rejection { number, code: error_code(message) })
     }
+}
+
+/// Searches a tag-value message for a few fields. Returns `None` unless it is an ExecutionReport of an existing order.
+#[inline]
+pub(super) fn read_report(message: &[u8]) -> Option<FixReport<'_>> {
+    static FINDERS: LazyLock<[Finder<'static>; 7]> = LazyLock::new(|| {
+        ["\x0135=", "\x0134=", "\x0137=", "\x0111=", "\x01150=", "\x0139=", "\x0114="]
+            .map(Finder::new)
+    });
+    let [msg_type, number, order_id, client_order_id, exec_type, status, executed] = &*FINDERS;
+    let value = |finder: &Finder<'_>| {
+        let rest = &message[finder.find(message)? + finder.needle().len()..];
+        Some(&rest[..memchr(fix::SOH, rest)?])
+    };
+    // A rejection has the status of the order that already has its ClOrdID.
+    if value(msg_type)? != msg_type::EXECUTION_REPORT.as_bytes() || value(exec_type)? == b"8" {
+        return None;
+    }
+    let order = OrderState {
+        id: parse_number(value(order_id)?)?,
+        status: (*value(status)?.first()?).into(),
+        has_executed: value(executed)?.iter().any(|digit| matches!(digit, b'1'..=b'9')),
+    };
+    let number = u32::try_from(parse_number(value(number)?)?).ok()?;
+    Some(FixReport { number, order, client_order_id: value(client_order_id)? })
 }
 
 /// Returns OrdStatus as REST names it.
@@ -214,14 +252,15 @@ mod tests {
     fn each_request_gets_one_response() {
         let key = FixKey::Hmac(Credentials::new("key", "secret"));
         let mut link = FixLink::new(FixSession::new(key, "LOAD0"), 9);
-        let kinds = [Kind::Rest, Kind::Trade, Kind::Cancel, Kind::Near, Kind::Near];
-        link.in_flight.extend((0..5).map(|at| (10 * u64::from(at), at + 2, kinds[at as usize])));
+        let kinds = [Kind::Rest, Kind::Trade, Kind::Cancel, Kind::Near, Kind::Near, Kind::Rest];
+        link.in_flight.extend((0..6).map(|at| (10 * u64::from(at), at + 2, kinds[at as usize])));
         let rejection = |number, code| Some(FixResponse::Rejection { number, code });
         for (text, expected) in [
             ("35=8|11=load-8-0|39=0", None),
             ("35=8|11=load-9-0|39=0", Some(FixResponse::Report(0))),
             ("35=8|11=load-9-0|39=2", None),
             ("35=8|11=load-9-10|39=0", None),
+            ("35=8|11=load-9-50|150=8|39=0|58=-2010 Duplicate order sent.", rejection(50, -2010)),
             ("35=j|45=6|58=The request was rejected.", rejection(40, 0)),
             ("35=8|11=load-9-10|39=C", Some(FixResponse::Report(10))),
             ("35=9|11=load-9-20|39=2|58=-2011 Unknown order sent.", rejection(20, -2011)),

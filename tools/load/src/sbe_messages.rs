@@ -60,6 +60,15 @@ impl OrderState {
     }
 }
 
+/// What the load generator needs of an ExecutionReport of FIX, in either encoding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct FixReport<'a> {
+    /// Its MsgSeqNum.
+    pub(super) number: u32,
+    pub(super) order: OrderState,
+    pub(super) client_order_id: &'a [u8],
+}
+
 /// A message of the WebSocket API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum SocketMessage {
@@ -88,9 +97,9 @@ pub(super) fn read_socket_message(bytes: &[u8]) -> Option<SocketMessage> {
     Some(SocketMessage::Response { id, status, order })
 }
 
-/// Returns the order and the ClOrdID of a frame of FIX SBE, or `None` unless it is an ExecutionReport.
+/// Reads a frame of FIX SBE. Returns `None` unless it is an ExecutionReport.
 #[inline]
-pub(super) fn read_fix_report(frame: &[u8]) -> Option<(OrderState, &[u8])> {
+pub(super) fn read_fix_report(frame: &[u8]) -> Option<FixReport<'_>> {
     let bytes = frame.get(sbe::frame::SOFH_BYTES..)?;
     let (template, block, mut rest) = split_message(bytes, HEADER_BYTES - sbe::frame::SOFH_BYTES)?;
     if template != fix::EXECUTION_REPORT {
@@ -103,7 +112,12 @@ pub(super) fn read_fix_report(frame: &[u8]) -> Option<(OrderState, &[u8])> {
         rest = rest.get(fee_length..)?;
         take_text8(&mut rest)?;
     }
-    Some((FIX_REPORT.read(block)?, take_text8(&mut rest)?))
+    let order = FIX_REPORT.read(block)?;
+    Some(FixReport {
+        number: sbe::frame::seq_num(frame),
+        order,
+        client_order_id: take_text8(&mut rest)?,
+    })
 }
 
 /// Returns a message's template, its block of fixed fields, and what follows that.

@@ -1,11 +1,11 @@
-//! The counting of responses and reports that come in SBE.
+//! The counting of responses and reports that come in SBE, and of the usual reports of FIX.
 
 use sbe::{SPOT, Value};
 
 use super::{InFlightOrder, Outcome, Receiver, Response};
 use crate::fix_link::FixLink;
 use crate::flow::{Flow, Kind};
-use crate::sbe_messages::{OrderState, SocketMessage, read_fix_report, read_socket_message};
+use crate::sbe_messages::{FixReport, OrderState, SocketMessage, read_socket_message};
 
 impl Receiver {
     /// Reads a message of the WebSocket API. `account` is set on the account's primary connection.
@@ -63,20 +63,19 @@ impl Receiver {
         self.record(connection, entry, Ok((result["orderId"].as_u64().unwrap_or(0), words)));
     }
 
-    /// Reads a frame of FIX SBE if it is an ordinary execution report. Returns `false` if it must be read as text.
+    /// Counts an execution report if it is an ordinary one. Returns `false` if all its fields must be read.
     #[inline]
-    pub(super) fn read_fix_sbe_report(
+    pub(super) fn count_fix_report(
         &mut self,
         link: &mut FixLink,
-        frame: &[u8],
+        FixReport { number, order, client_order_id }: FixReport<'_>,
         account: Option<usize>,
         flow: &mut Flow,
         received_ns: u64,
     ) -> bool {
-        let Some((order, client_order_id)) = read_fix_report(frame) else { return false };
         let status = order.status as u8;
         let is_ordinary = status != b'8' && self.recorder.is_none();
-        if !is_ordinary || !link.session.accept(sbe::frame::seq_num(frame)) {
+        if !is_ordinary || !link.session.accept(number) {
             return false;
         }
         self.counts.report.user_events += 1;

@@ -32,6 +32,10 @@ impl FixAddress {
         let has_port = address.rsplit_once(':').is_some_and(|it| it.1.parse::<u16>().is_ok());
         Endpoint::of(address, is_tls).filter(|_| has_port).map(FixAddress)
     }
+
+    pub const fn is_tls(&self) -> bool {
+        self.0.is_tls
+    }
 }
 
 /// Returns the time for SendingTime.
