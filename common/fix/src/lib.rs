@@ -18,7 +18,7 @@ mod write;
 pub use message::{Field, Message, shown};
 pub use number::parse_number;
 pub use reject::{Reject, RejectReason};
-pub use write::{Decimal, Fields, Header};
+pub use write::{Decimal, Fields, Header, write_integer};
 
 /// The field separator.
 pub const SOH: u8 = 1;

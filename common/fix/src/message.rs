@@ -12,12 +12,21 @@ pub struct Field<'a> {
 }
 
 /// The fields of a message in the order received, including header and trailer.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, Eq)]
 pub struct Message<'a> {
     pub fields: Vec<Field<'a>>,
     /// The first malformed field. It is not in `fields`, but those after it are, so that a Reject can name the
     /// message.
     pub error: Option<Reject>,
+    /// The parsed bytes if they are UTF-8, else empty. One check of all costs less than one of each value.
+    text: &'a str,
+}
+
+/// `text` only speeds up reading, so it does not count.
+impl PartialEq for Message<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.fields == other.fields && self.error == other.error
+    }
 }
 
 /// Enough for an order, so that parsing allocates once.
@@ -35,7 +44,7 @@ const fn data_tag(length_tag: u32) -> Option<u32> {
 }
 
 /// Reads a well-formed field with a tag of up to five digits, in one pass. Returns it, and what follows it.
-#[inline]
+#[inline(always)]
 fn plain_field(bytes: &[u8]) -> Option<(Field<'_>, &[u8])> {
     let (mut tag, mut digits) = (0, 0);
     while let digit @ b'0'..=b'9' = *bytes.get(digits)?
@@ -65,14 +74,19 @@ fn separator(bytes: &[u8]) -> Option<usize> {
 }
 
 impl<'a> Message<'a> {
+    pub const fn of(fields: Vec<Field<'a>>) -> Message<'a> {
+        Message { fields, error: None, text: "" }
+    }
+
     /// Splits a complete message, or only a body, into its fields.
     pub fn parse(bytes: &'a [u8]) -> Message<'a> {
-        let mut message = Message { fields: Vec::with_capacity(FIELDS_EXPECTED), error: None };
+        let text = str::from_utf8(bytes).unwrap_or_default();
+        let mut message = Message { text, ..Message::of(Vec::with_capacity(FIELDS_EXPECTED)) };
         let mut rest = bytes;
+        let mut may_be_data = false;
         while !rest.is_empty() {
-            if let Some((field, after)) = plain_field(rest)
-                && message.fields.last().is_none_or(|it| data_tag(it.tag).is_none())
-            {
+            if !may_be_data && let Some((field, after)) = plain_field(rest) {
+                may_be_data = data_tag(field.tag).is_some();
                 message.fields.push(field);
                 rest = after;
                 continue;
@@ -82,6 +96,7 @@ impl<'a> Message<'a> {
                 Ok(field) => message.fields.push(field),
                 Err(error) => drop(message.error.get_or_insert(error)),
             }
+            may_be_data = message.fields.last().is_some_and(|last| data_tag(last.tag).is_some());
             rest = rest.get(end + 1..).unwrap_or_default();
         }
         message
@@ -130,7 +145,14 @@ impl<'a> Message<'a> {
 
     #[inline]
     pub fn text(&self, tag: u32) -> Result<Option<&'a str>, Reject> {
-        self.read(tag, "UTF-8 text", |it| str::from_utf8(it).ok())
+        self.read(tag, "UTF-8 text", |value| self.as_text(value))
+    }
+
+    #[inline]
+    fn as_text(&self, value: &'a [u8]) -> Option<&'a str> {
+        let start = value.as_ptr().addr().wrapping_sub(self.text.as_ptr().addr());
+        let checked = self.text.get(start..start.wrapping_add(value.len()));
+        checked.or_else(|| str::from_utf8(value).ok())
     }
 
     #[inline]

@@ -53,7 +53,7 @@ impl Fields<'_> {
                 self.0.extend_from_slice(&[a, b, c, d, e, b'=']);
             }
             _ => {
-                integer(tag, self.0);
+                write_integer(tag, self.0);
                 self.0.push(b'=');
             }
         }
@@ -86,8 +86,8 @@ impl Fields<'_> {
     }
 
     #[inline]
-    pub fn number(&mut self, tag: u32, value: impl itoa::Integer) -> &mut Self {
-        self.field(tag, |out| integer(value, out))
+    pub fn number(&mut self, tag: u32, value: impl itoa::Integer + TryInto<u64>) -> &mut Self {
+        self.field(tag, |out| write_integer(value, out))
     }
 
     /// Writes a price, a quantity or an amount with eight decimals.
@@ -111,35 +111,34 @@ const fn digit(number: u32) -> u8 {
     b'0' + (number % 10) as u8
 }
 
+/// Appends what `write` puts into a buffer, up to the end that it returns. A copy of a fixed size needs no call.
+#[inline(always)]
+fn append(out: &mut Vec<u8>, write: impl FnOnce(&mut digits::Buffer) -> usize) {
+    let start = out.len();
+    out.extend_from_slice(&digits::Buffer::default());
+    let length = out.last_chunk_mut().map_or(0, write);
+    out.truncate(start + length);
+}
+
+/// Appends a number without a tag or a separator.
 #[inline]
-fn integer(value: impl itoa::Integer, out: &mut Vec<u8>) {
-    out.extend_from_slice(itoa::Buffer::new().format(value).as_bytes());
+pub fn write_integer(value: impl itoa::Integer + TryInto<u64>, out: &mut Vec<u8>) {
+    match value.try_into() {
+        Ok(value) if value < SCALE * SCALE => append(out, |room| digits::integer(value, room, 0)),
+        _ => out.extend_from_slice(itoa::Buffer::new().format(value).as_bytes()),
+    }
 }
 
 fn decimal(value: Amount, out: &mut Vec<u8>) {
-    if value.0 < 0 {
-        out.push(b'-');
+    match u64::try_from(value.0) {
+        Ok(0) => out.extend_from_slice(b"0.00000000"),
+        Ok(units) => append(out, |room| {
+            let point = digits::integer(units / SCALE, room, 0);
+            room[point] = b'.';
+            digits::eight(units % SCALE, room, point + 1)
+        }),
+        Err(_) => out.extend_from_slice(value.to_string().as_bytes()),
     }
-    let units = value.0.unsigned_abs();
-    let fraction = match u64::try_from(units) {
-        Ok(0) => return out.extend_from_slice(b"0.00000000"),
-        Ok(units) => {
-            integer(units / SCALE, out);
-            units % SCALE
-        }
-        Err(_) => {
-            integer(units / u128::from(SCALE), out);
-            (units % u128::from(SCALE)) as u64
-        }
-    };
-    let mut text = *b".00000000";
-    if fraction != 0 {
-        let mut rest = fraction as u32;
-        for place in text[1..].iter_mut().rev() {
-            (*place, rest) = (digit(rest), rest / 10);
-        }
-    }
-    out.extend_from_slice(&text);
 }
 
 /// The header of a message that is sent.
@@ -189,11 +188,11 @@ impl Header<'_> {
 /// Fills in BodyLength and appends CheckSum, for the message that begins at `start`.
 fn finish(start: usize, out: &mut Vec<u8>) {
     let placeholder = start + PREFIX.len()..start + PREFIX.len() + LENGTH_PLACEHOLDER.len();
-    let mut digits = itoa::Buffer::new();
-    let length = digits.format(out.len() - placeholder.end - 1).as_bytes();
-    match length.len() == placeholder.len() {
-        true => out[placeholder].copy_from_slice(length),
-        false => drop(out.splice(placeholder, length.iter().copied())),
+    let length = out.len() - placeholder.end - 1;
+    if let Ok(length @ 100..1_000) = u32::try_from(length) {
+        out[placeholder].copy_from_slice(&[digit(length / 100), digit(length / 10), digit(length)]);
+    } else {
+        out.splice(placeholder, itoa::Buffer::new().format(length).bytes());
     }
     let [a, b, c] = checksum(&out[start..]);
     out.extend_from_slice(&[b'1', b'0', b'=', a, b, c, SOH]);

@@ -64,7 +64,7 @@ impl FrameReader {
         };
         fields.extend(self.fields.iter().map(field));
         fields.push(fixed(tag::CHECK_SUM, "000"));
-        fix::Message { fields, error: None }
+        fix::Message::of(fields)
     }
 
     fn header(&mut self, header: &Header) {
