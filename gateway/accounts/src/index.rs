@@ -1,10 +1,11 @@
 //! The table of orders by id. More orders are open than fit in a CPU cache, so it touches little memory.
 
 use std::hint::black_box;
-use std::sync::Arc;
 
 use protocol::OrderId;
 use rustc_hash::FxHashMap;
+// It has no weak references, so changing a page that is not shared needs no atomic write.
+use triomphe::Arc;
 
 use crate::order::Order;
 
@@ -95,7 +96,7 @@ impl Orders {
         let mut pages = Vec::with_capacity(self.shards.iter().map(FxHashMap::len).sum());
         for shard in &self.shards {
             // Plain reads wait for memory together, and the atomic increments below would wait one by one.
-            black_box(shard.values().map(|page| Arc::strong_count(&page.orders)).sum::<usize>());
+            black_box(shard.values().map(|page| Arc::count(&page.orders)).sum::<usize>());
             pages.extend(shard.iter().map(|(number, page)| (*number, Arc::clone(&page.orders))));
         }
         FrozenOrders(pages)
