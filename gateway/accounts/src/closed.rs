@@ -1,7 +1,9 @@
 //! The closed orders of one account on one instrument.
 //!
-//! They have no index: every order would pay for one, and few are ever queried. A query scans short keys, newest
-//! first, and decodes only the orders that it returns.
+//! Closing an order updates no index, because few orders are ever queried. A search scans the newest keys. If it must
+//! go further back, it first adds the keys since the last such search to an index, so each key is read once.
+
+use std::cell::RefCell;
 
 use history_files::{Blocks, Row, RowList};
 use protocol::command::ClientOrderId;
@@ -10,6 +12,10 @@ use protocol::{AccountId, InstrumentId, OrderId, Stamp};
 
 use crate::order::Order;
 use crate::order_rows::PackedOrder;
+use crate::row_index::RowIndex;
+
+/// Most searches are for an order that has just closed, and need no index.
+const SCANNED_KEYS: u64 = 32;
 
 part! {
     /// The row that every closed order has, in the order of closing.
@@ -45,6 +51,22 @@ impl NameHash {
     }
 }
 
+/// What a search compares the keys by.
+#[derive(Debug, Clone, Copy)]
+enum SearchBy {
+    Id,
+    Name,
+}
+
+impl SearchBy {
+    fn value(self, key: &ClosedKey) -> u64 {
+        match self {
+            SearchBy::Id => key.order.0,
+            SearchBy::Name => key.name_hash.into(),
+        }
+    }
+}
+
 /// **Invariants:** each kept key's row is kept too, because all three lists have the same limit.
 #[derive(Debug, Clone)]
 pub(crate) struct ClosedOrders {
@@ -56,6 +78,8 @@ pub(crate) struct ClosedOrders {
     last_placed: Stamp,
     /// Client order ids that an open order has given up, each with the number of the next key at that time.
     forgotten: Vec<(ClientOrderId, u64)>,
+    /// By [`SearchBy`]. Each takes 8 to 16 bytes for a kept order, once a search has needed it.
+    indexes: RefCell<[Option<Box<RowIndex>>; 2]>,
 }
 
 impl ClosedOrders {
@@ -67,6 +91,7 @@ impl ClosedOrders {
             complete: RowList::new(orders_max),
             last_placed: Stamp(0),
             forgotten: Vec::new(),
+            indexes: RefCell::new([None, None]),
         }
     }
 
@@ -104,17 +129,63 @@ impl ClosedOrders {
     }
 
     pub(crate) fn find(&self, id: OrderId) -> Option<Order> {
+        self.search(SearchBy::Id, id.0, 0, |_| true)
+    }
+
+    /// Like [`ClosedOrders::find`], for a search through many lists, which must not give each of them an index.
+    pub(crate) fn scan_for(&self, id: OrderId) -> Option<Order> {
         self.order(&self.keys.iter().rfind(|key| key.order == id)?)
     }
 
     /// Returns the order with this client order id that was closed last.
     pub(crate) fn find_named(&self, name: &ClientOrderId) -> Option<Order> {
         let forgotten = self.forgotten.iter().find(|(forgotten, _)| forgotten == name);
-        let first = forgotten.map_or(0, |(_, next)| next.saturating_sub(self.keys.numbers().start));
+        let first = forgotten.map_or(0, |(_, next)| *next);
         let NameHash(hash) = NameHash::of(name);
-        let keys = self.keys.range(first as usize..self.keys.len());
-        let candidates = keys.rev().filter(|key| key.name_hash == hash);
-        candidates.filter_map(|key| self.order(&key)).find(|order| order.client_order_id == *name)
+        self.search(SearchBy::Name, hash.into(), first, |order| order.client_order_id == *name)
+    }
+
+    /// Returns the last wanted order whose key has this value, and at least the number `first`.
+    fn search(
+        &self,
+        by: SearchBy,
+        value: u64,
+        first: u64,
+        is_wanted: impl Fn(&Order) -> bool,
+    ) -> Option<Order> {
+        let kept = self.keys.numbers();
+        let first = first.clamp(kept.start, kept.end);
+        let wanted_order = |key: ClosedKey| {
+            if by.value(&key) == value { self.order(&key).filter(&is_wanted) } else { None }
+        };
+        let scan_from = |number: u64| {
+            let keys = self.keys.range((number - kept.start) as usize..self.keys.len());
+            keys.rev().find_map(wanted_order)
+        };
+        if kept.end - first <= SCANNED_KEYS {
+            return scan_from(first);
+        }
+        let slot = &mut self.indexes.borrow_mut()[by as usize];
+        if slot.is_none()
+            && let Some(order) = scan_from(kept.end - SCANNED_KEYS)
+        {
+            return Some(order);
+        }
+        *slot = self.updated_index(by, slot.take());
+        let Some(index) = slot else { return scan_from(first) };
+        let numbers = index.candidates(value).take_while(|number| *number >= first);
+        numbers.filter_map(|number| self.keys.by_number(number)).find_map(wanted_order)
+    }
+
+    /// Returns `None` if a key is damaged. An index without it would hide the damage from later searches.
+    fn updated_index(&self, by: SearchBy, index: Option<Box<RowIndex>>) -> Option<Box<RowIndex>> {
+        let kept = self.keys.numbers();
+        let index = index.filter(|index| index.can_cover(&kept));
+        let mut index =
+            index.unwrap_or_else(|| Box::new(RowIndex::new(kept.start, self.keys.len())));
+        let new_keys = self.keys.range((index.end() - kept.start) as usize..self.keys.len());
+        new_keys.for_each(|key| index.push(by.value(&key)));
+        Some(index).filter(|index| index.end() == kept.end)
     }
 
     /// An open order has given this client order id up. Older orders must not appear under it in its place.
@@ -153,6 +224,7 @@ impl ClosedOrders {
 
     /// Call it when the lists are loaded.
     pub(crate) fn finish_load(&mut self) {
+        self.indexes.take();
         if let Some(key) = self.keys.back().or_else(|| self.keys.last_evicted()) {
             self.last_placed = key.last_placed;
         }

@@ -40,7 +40,7 @@ impl Accounts {
             return Some(Cow::Borrowed(order));
         }
         let mut activities = self.accounts.iter().flat_map(|account| account.activity.values());
-        activities.find_map(|activity| activity.closed.find(id)).map(Cow::Owned)
+        activities.find_map(|activity| activity.closed.scan_for(id)).map(Cow::Owned)
     }
 
     /// Returns an account's kept orders on an instrument, by ascending id. Call it between commands.

@@ -24,6 +24,7 @@ mod order_rows;
 mod page;
 mod prefetch;
 mod retention;
+mod row_index;
 mod set_back;
 mod snapshot;
 mod table;
@@ -38,6 +39,7 @@ pub use lists::{Leg, Lists, OrderList};
 pub use order::Order;
 pub use page::{Owner, Page};
 pub use retention::Kept;
+pub use row_index::RowIndex;
 pub use set_back::set_time_back;
 pub use snapshot::FrozenAccounts;
 

@@ -187,6 +187,11 @@ fn a_name_means_its_latest_order_while_names_come_change_and_go() {
             for name in (0..names).map(|number| format!("name-{number}")) {
                 let expected =
                     latest.get(&name).and_then(|id| accounts.find(ALICE, INSTRUMENT, OrderId(*id)));
+                // Only this search uses no index.
+                assert_eq!(
+                    expected,
+                    latest.get(&name).and_then(|id| accounts.search(OrderId(*id)))
+                );
                 let found = accounts.find_named(ALICE, INSTRUMENT, &text(&name));
                 assert_eq!(found.map(|it| it.id), expected.map(|it| it.id), "{name}, step {step}");
             }
