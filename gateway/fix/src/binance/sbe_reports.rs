@@ -5,7 +5,7 @@ use binance_spot::reports::{Execution, effective_mode, prevented_part};
 use gateway_core::facts::FillFacts;
 use protocol::{OrderKind, Stamp};
 use sbe::template::fix as template;
-use sbe::{EXPONENT, Scale, Writer, frame};
+use sbe::{BlockWriter, EXPONENT, Scale, Writer, frame};
 
 use super::new_order::{peg_price, stp_mode};
 use super::reports::{
@@ -15,6 +15,10 @@ use super::reports::{
 
 /// The null of an enum of characters.
 const NO_CHAR: u8 = 0;
+/// The length of an empty text.
+const NO_TEXT: u8 = 0;
+/// The fixed-size fields of an ExecutionReport.
+const REPORT_BLOCK_BYTES: usize = 290;
 /// MiscFeeType.
 const EXCHANGE_FEES: u8 = 4;
 
@@ -31,9 +35,20 @@ pub(super) fn acknowledgment(out: &mut Vec<u8>, report: &Execution<'_>, symbol: 
 
 /// Appends a frame for [`frame::finish`] to complete.
 pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol: &str) {
-    let (order, prices) = (report.order, Scale::fitting(report.order.executed_quote.0));
-    frame::begin(out, template::EXECUTION_REPORT, 290);
+    let prices = Scale::fitting(report.order.executed_quote.0);
+    frame::begin(out, template::EXECUTION_REPORT, REPORT_BLOCK_BYTES as u16);
     let writer = &mut Writer(out);
+    writer.block::<REPORT_BLOCK_BYTES>(|block| fixed_fields(block, report, prices));
+    fee(writer, report.fill);
+    writer.inline_text8(report.client_order_id).inline_text8(report.original_client_order_id);
+    writer.text8(symbol).u8(NO_TEXT).text8(report.prevention.map_or("", |_| symbol));
+    writer.u16(NO_TEXT.into());
+}
+
+// This and its parts are inlined, so that each field has a constant offset.
+#[inline(always)]
+fn fixed_fields(writer: &mut BlockWriter<'_>, report: &Execution<'_>, prices: Scale) {
+    let order = report.order;
     writer.i8(prices.exponent).i8(EXPONENT).i64(report.execution.0 as i64).i64(order.id.0 as i64);
     writer.optional_i64(nonzero(order.shown_quantity().0)).u8(ord_type(order)).u8(side(order));
     writer.u8(if order.kind == OrderKind::LimitMaker { b'6' } else { NO_CHAR });
@@ -54,12 +69,10 @@ pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol
     // No symbol allows a QuoteNotionalLimit.
     writer.optional_i64(None);
     writer.u8(report.prevention.and_then(|it| effective_mode(it, order)).map_or(NO_CHAR, stp_mode));
-    fee(writer, report.fill);
-    writer.inline_text8(report.client_order_id).inline_text8(report.original_client_order_id);
-    writer.text8(symbol).text8("").text8(report.prevention.map_or("", |_| symbol)).text16("");
 }
 
-fn trigger(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
+#[inline(always)]
+fn trigger(writer: &mut BlockWriter<'_>, order: &Order, prices: Scale) {
     if !order.kind.is_contingent() {
         writer
             .u8(NO_CHAR)
@@ -75,7 +88,8 @@ fn trigger(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
     writer.optional_u64(order.is_trailing().then_some(order.terms.trailing_delta.into()));
 }
 
-fn peg(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
+#[inline(always)]
+fn peg(writer: &mut BlockWriter<'_>, order: &Order, prices: Scale) {
     let price_type = peg_price(order.terms.peg);
     let level = price_type.and(Some(order.terms.peg_level)).filter(|it| *it > 0);
     writer
@@ -87,7 +101,8 @@ fn peg(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
 }
 
 /// The fields from ExecType to TrailingTime.
-fn execution(writer: &mut Writer<'_>, report: &Execution<'_>, prices: Scale) {
+#[inline(always)]
+fn execution(writer: &mut BlockWriter<'_>, report: &Execution<'_>, prices: Scale) {
     let (order, fill) = (report.order, report.fill.map(|it| &it.fill));
     writer.u8(exec_type(report.kind)).i64(order.executed.0 as i64);
     writer.optional_i64(leaves_quantity(order).map(|it| it.0 as i64));
@@ -102,7 +117,8 @@ fn execution(writer: &mut Writer<'_>, report: &Execution<'_>, prices: Scale) {
     writer.optional_i64(order.trailing.filter(|_| order.kind.is_contingent()).map(time));
 }
 
-fn prevented_match(writer: &mut Writer<'_>, report: &Execution<'_>, prices: Scale) {
+#[inline(always)]
+fn prevented_match(writer: &mut BlockWriter<'_>, report: &Execution<'_>, prices: Scale) {
     let Some(prevention) = report.prevention else {
         return (0..7).for_each(|_| _ = writer.optional_i64(None));
     };
