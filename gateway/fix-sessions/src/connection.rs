@@ -162,8 +162,8 @@ impl Connection {
         matches!(self.state, State::Closed { is_replaced: true })
     }
 
-    /// Handles a message. Returns it if it is a request, which must end with [`Connection::handle_result`] or
-    /// [`Session::end_request`].
+    /// Handles a message. Returns it if it is a request, which must end with [`Connection::handle_result`],
+    /// [`Session::end_request`] or [`Session::put_back_request`].
     pub fn handle_message<'a>(
         &mut self,
         message: &Message<'a>,
@@ -263,6 +263,30 @@ impl Connection {
             self.end_reason
                 .get_or_insert_with(|| "it reads too slowly for fix.resend_messages".into());
         }
+    }
+
+    /// Whether it has sent all messages before this number, so that this one could be sent at once.
+    #[inline]
+    pub fn is_next(&self, number: u32) -> bool {
+        matches!(&self.state, State::LoggedOn(logged_on) if logged_on.1.is_next(number))
+    }
+
+    /// Returns a message for sending before the store has it, if its number [is next](Connection::is_next). It must
+    /// not be a Logout.
+    #[inline]
+    pub fn transmit_early<'a>(
+        &mut self,
+        number: u32,
+        (msg_type, body): (&'a str, &'a [u8]),
+        now: Instant,
+    ) -> Option<Transmit<'a>> {
+        let State::LoggedOn(logged_on) = &mut self.state else { return None };
+        let (session, transmitter) = &mut **logged_on;
+        if !transmitter.is_next(number) {
+            return None;
+        }
+        session.handle_written(now);
+        Some(transmitter.next_early(msg_type, body))
     }
 
     /// Handles the arrival of its Logon or reset in the store.

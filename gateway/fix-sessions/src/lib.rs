@@ -16,6 +16,7 @@ mod executed;
 mod logon;
 mod message;
 mod orders;
+mod parameters;
 mod rejection;
 mod reports;
 mod request;
@@ -30,8 +31,13 @@ pub use executed::id_hash;
 pub use logon::Logon;
 pub use message::{CompIds, Outgoing, StoredMessage};
 pub use orders::Orders;
+pub use parameters::Parameters;
 pub use rejection::Rejection;
-pub use request::{Modification, Parameters, Request, RequestIds, RequestKind};
+pub use reports::{ReportedOrders, Reporter};
+pub use request::{
+    Decimal, Modification, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestIds,
+    RequestKind,
+};
 pub use session::{Clocks, Output, Session, sequence_number, too_low};
 pub use store::{Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};
 pub use transmitter::Transmit;

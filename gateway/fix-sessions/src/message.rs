@@ -1,6 +1,5 @@
 //! Messages that a session sends, before and after they have a number.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use fix::time::Precision;
@@ -116,7 +115,7 @@ pub(crate) fn echoed(value: &str) -> &str {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredMessage {
     pub msg_type: Text<2>,
-    pub body: Arc<[u8]>,
+    pub body: bytes::Bytes,
     /// The log time at which it got its number.
     pub stamp: Stamp,
 }
@@ -125,7 +124,7 @@ impl StoredMessage {
     pub(crate) fn new(msg_type: &str, body: &[u8], stamp: Stamp) -> StoredMessage {
         StoredMessage {
             msg_type: Text::new(msg_type).unwrap_or_default(),
-            body: body.into(),
+            body: bytes::Bytes::copy_from_slice(body),
             stamp,
         }
     }
@@ -139,14 +138,14 @@ pub struct CompIds {
 }
 
 impl CompIds {
-    /// Returns the header of a message to the client.
+    /// Returns the header of the messages to the client, without a type and a number. `now` is the machine's time.
     #[inline]
-    pub fn header<'a>(&'a self, msg_type: &'a str, msg_seq_num: u32, now: Stamp) -> Header<'a> {
+    pub fn header(&self, now: Stamp) -> Header<'_> {
         Header {
-            msg_type,
+            msg_type: "",
             sender_comp_id: self.exchange.as_str(),
             target_comp_id: self.client.as_str(),
-            msg_seq_num,
+            msg_seq_num: 0,
             sending_time: now,
             precision: Precision::Milliseconds,
             orig_sending_time: None,

@@ -61,9 +61,9 @@ impl<'a> Orders<'a> {
     /// Fails if OrderID and OrigClOrdID name different orders. An unknown OrigClOrdID may be a placeholder.
     pub fn check_ids(&self, request: &RequestIds) -> Result<(), Rejection> {
         let name = request.original_id.as_str();
-        let is_other = request.order_id.is_some_and(|id| {
-            self.find(request.symbol.as_str(), None, name).is_some_and(|it| it.id.0 != id)
-                && self.of(request).is_some_and(|it| it.client_order_id.as_str() != name)
+        let is_other = request.order_id.filter(|_| !name.is_empty()).is_some_and(|id| {
+            self.of(request).is_some_and(|it| it.client_order_id.as_str() != name)
+                && self.find(request.symbol.as_str(), None, name).is_some_and(|it| it.id.0 != id)
         });
         let text = "Client order ID is not correct for this order ID.";
         if is_other {

@@ -24,9 +24,41 @@ pub(crate) mod exec_type {
 const PARTIAL_DECLINE: u8 = b'5';
 const MARKET_OPTION: u8 = b'8';
 
-/// Returns the orders that an event may report on, each with its account.
+/// An order that an event may report on.
+#[derive(Debug, Clone, Copy)]
+pub struct ReportedOrder {
+    pub account: AccountId,
+    id: OrderId,
+    /// The client order id that an `OrderReplaced` replaces.
+    renamed_from: Option<ClientOrderId>,
+}
+
+/// Finds the orders that events may report on. It must get every event of a command.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ReportedOrders {
+    renamed_from: Option<ClientOrderId>,
+}
+
+impl ReportedOrders {
+    #[inline]
+    pub fn of(&mut self, event: &Event) -> impl Iterator<Item = ReportedOrder> {
+        match event {
+            Event::OrderRenamed(renamed) => {
+                self.renamed_from = Some(renamed.client_order_id_before)
+            }
+            Event::CommandAnswered(_) => self.renamed_from = None,
+            _ => {}
+        }
+        orders_of(event).map(|(account, id)| ReportedOrder {
+            account,
+            id,
+            renamed_from: self.renamed_from.take(),
+        })
+    }
+}
+
 #[inline]
-pub(crate) fn orders_of(event: &Event) -> impl Iterator<Item = (AccountId, OrderId)> {
+fn orders_of(event: &Event) -> impl Iterator<Item = (AccountId, OrderId)> + use<> {
     let (first, second) = match event {
         Event::OrderAccepted(it) => (Some((it.request.account, it.order)), None),
         Event::OrderAcceptedWithTerms(it) => (Some((it.request.account, it.order)), None),
@@ -45,12 +77,12 @@ pub(crate) fn orders_of(event: &Event) -> impl Iterator<Item = (AccountId, Order
     first.into_iter().chain(second)
 }
 
-/// The read models that reports are made from, during one command.
+/// The read models that reports are made from, during one command. Only status reports need a history.
 #[derive(Clone, Copy)]
-pub(crate) struct Reporter<'a> {
-    pub(crate) accounts: &'a Accounts,
-    pub(crate) market: &'a Market,
-    pub(crate) command: &'a CommandBegan,
+pub struct Reporter<'a> {
+    pub accounts: &'a Accounts,
+    pub market: &'a Market,
+    pub command: &'a CommandBegan,
 }
 
 /// What a report says beyond the state of its order.
@@ -66,15 +98,10 @@ struct Change<'a> {
 }
 
 impl Reporter<'_> {
-    /// Writes the report that an event causes for one of [`orders_of`]. Returns `false` if there is none.
-    pub(crate) fn write(
-        &self,
-        event: &Event,
-        order: OrderId,
-        renamed_from: Option<&ClientOrderId>,
-        out: &mut Vec<u8>,
-    ) -> bool {
-        let Some(order) = self.accounts.order(order) else { return false };
+    /// Writes the report that an event causes for one of its orders. Returns `false` if there is none.
+    pub fn write(&self, event: &Event, order: &ReportedOrder, out: &mut Vec<u8>) -> bool {
+        let renamed_from = order.renamed_from.as_ref();
+        let Some(order) = self.accounts.order(order.id) else { return false };
         let of = |execution, exec_type| Change { execution, exec_type, ..Change::default() };
         let restated = |execution, reason| Change {
             restatement: Some(reason),
@@ -265,11 +292,10 @@ fn leaves(order: &Order) -> Quantity {
 
 /// Execution ids count per instrument, so the instrument's id comes first.
 fn write_exec_id(order: &Order, execution: ExecutionId, fields: &mut Fields<'_>) {
-    let mut digits = itoa::Buffer::new();
     fields.number(tag::EXEC_ID, order.instrument.0);
     fields.0.pop();
     fields.0.push(b'-');
-    fields.0.extend_from_slice(digits.format(execution.0).as_bytes());
+    fix::write_integer(execution.0, fields.0);
     fields.0.push(fix::SOH);
 }
 

@@ -1,4 +1,4 @@
-//! Order requests: their form is checked here, and their values become parameters of the REST endpoints.
+//! Order requests: their form is checked here, and the gateway checks their values.
 
 use std::borrow::Cow;
 
@@ -33,7 +33,7 @@ const READ_TAGS: [u32; 15] = [
     tag::MASS_STATUS_REQ_TYPE,
 ];
 
-/// Tags that would change how an order trades. Ignoring one would execute another order than the client meant.
+/// Tags that would change how an order trades, ascending. Ignoring one would execute another order than the client meant.
 const UNSUPPORTED_TAGS: [(u32, &str); 9] = [
     (110, "MinQty"),
     (126, "ExpireTime"),
@@ -46,8 +46,8 @@ const UNSUPPORTED_TAGS: [(u32, &str); 9] = [
     (847, "TargetStrategy"),
 ];
 
-/// Names and values of a REST request.
-pub type Parameters<'a> = Vec<(&'static str, Cow<'a, str>)>;
+/// A price or a quantity, in the form that REST reads.
+pub type Decimal<'a> = Cow<'a, str>;
 
 type Echo = Text<ECHO_LENGTH_MAX>;
 
@@ -74,7 +74,11 @@ impl RequestIds {
         )
     }
 
-    pub(crate) fn is_mass_cancel(&self) -> bool {
+    pub fn is_cancel(&self) -> bool {
+        self.msg_type == msg_type::ORDER_CANCEL_REQUEST
+    }
+
+    pub fn is_mass_cancel(&self) -> bool {
         self.msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST
     }
 }
@@ -82,31 +86,14 @@ impl RequestIds {
 /// What an OrderCancelReplaceRequest repeats of its order, and cannot change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Modification {
-    side: Side,
-    kind: OrderKind,
-    time_in_force: TimeInForce,
+    pub(crate) side: Side,
+    pub(crate) kind: OrderKind,
+    pub(crate) time_in_force: TimeInForce,
     stop_price: Option<Price>,
     iceberg: Option<Quantity>,
 }
 
 impl Modification {
-    /// Returns the parameters of the same change as an `order.cancelReplace`, which is how fault rules see it.
-    pub fn as_cancel_replace<'a>(&self, mut parameters: Parameters<'a>) -> Parameters<'a> {
-        for (name, _) in &mut parameters {
-            *name = match *name {
-                "orderId" => "cancelOrderId",
-                "origClientOrderId" => "cancelOrigClientOrderId",
-                other => other,
-            };
-        }
-        parameters.push(("side", self.side.as_str().into()));
-        parameters.push(("type", self.kind.as_str().into()));
-        if self.kind.is_limit() && self.kind != OrderKind::LimitMaker {
-            parameters.push(("timeInForce", self.time_in_force.as_str().into()));
-        }
-        parameters
-    }
-
     /// Checks that only the price and the quantity differ from the order. That is `None` if it is unknown.
     pub fn check(&self, order: Option<&Order>) -> Result<(), Rejection> {
         let Some(order) = order else {
@@ -126,15 +113,53 @@ impl Modification {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewOrder<'a> {
+    pub client_order_id: &'a str,
+    pub symbol: &'a str,
+    pub side: Side,
+    pub kind: OrderKind,
+    /// `None` for a kind of order that has none.
+    pub time_in_force: Option<TimeInForce>,
+    pub quantity: Option<Decimal<'a>>,
+    pub quote_quantity: Option<Decimal<'a>>,
+    pub price: Option<Decimal<'a>>,
+    pub stop_price: Option<Decimal<'a>>,
+    pub iceberg: Option<Decimal<'a>>,
+}
+
+/// The ids of a request that cancels or changes an order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct OrderIds<'a> {
+    /// That of the request.
+    pub client_order_id: &'a str,
+    pub symbol: &'a str,
+    pub order: OrderReference<'a>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OrderReference<'a> {
+    /// OrderID, and OrigClOrdID if it was sent too. The client may not have seen the order's newest ClOrdID, or a
+    /// placeholder may be there, so the OrderID decides.
+    Id(u64, Option<&'a [u8]>),
+    /// OrigClOrdID.
+    Name(&'a str),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OrderChange<'a> {
+    pub ids: OrderIds<'a>,
+    pub quantity: Decimal<'a>,
+    pub price: Option<Decimal<'a>>,
+    pub repeated: Modification,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RequestKind<'a> {
-    /// Parameters of `order.place`.
-    New(Parameters<'a>),
-    /// Parameters of `order.cancel`.
-    Cancel(Parameters<'a>),
-    /// The same names, and `price` and `quantity`.
-    Modify(Parameters<'a>, Modification),
-    /// `symbol`, or nothing for all symbols; and the side to which the request is limited.
-    MassCancel(Parameters<'a>, Option<Side>),
+    New(NewOrder<'a>),
+    Cancel(OrderIds<'a>),
+    Modify(OrderChange<'a>),
+    /// The symbol, or `None` for all symbols; and the side to which the request is limited.
+    MassCancel(Option<&'a str>, Option<Side>),
     /// A request that the store responds to.
     Status(Outgoing),
     /// A well-formed request that is not executed.
@@ -147,7 +172,7 @@ pub struct Request<'a> {
     pub kind: RequestKind<'a>,
 }
 
-/// The reason why a request has no parameters.
+/// The reason why a request cannot be read.
 enum Invalid {
     Form(Reject),
     Value(Rejection),
@@ -197,10 +222,17 @@ impl<'a> Request<'a> {
             order_id: order_id(message),
             symbol: echo(tag::SYMBOL)?,
             code: code.or(message.get(tag::SIDE)).and_then(<[u8]>::first).copied().unwrap_or(b'7'),
-            quantity: decimal(message, tag::ORDER_QTY)?.and_then(|it| Quantity::parse(&it).ok()),
+            quantity: match &kind {
+                RequestKind::New(order) => parse_quantity(order.quantity.as_ref()),
+                _ => parse_quantity(decimal(message, tag::ORDER_QTY)?.as_ref()),
+            },
         };
         Ok(Some(Request { ids, kind }))
     }
+}
+
+fn parse_quantity(text: Option<&Decimal<'_>>) -> Option<Quantity> {
+    Quantity::parse(text?).ok()
 }
 
 fn check_repeats(message: &Message<'_>) -> Result<(), Reject> {
@@ -232,13 +264,12 @@ fn required_code(message: &Message<'_>, tag: u32, defined: &str) -> Result<u8, R
 const SIDES: &str = "123456789ABCDEFG";
 
 /// Reads a FIX float, which may begin or end with its point, in the form that REST reads.
-fn decimal<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Cow<'a, str>>, Reject> {
+fn decimal<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Decimal<'a>>, Reject> {
     let Some(text) = message.text(tag)? else { return Ok(None) };
-    let unsigned = text.strip_prefix('-').unwrap_or(text);
-    let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
-    if whole.len() + fraction.len() == 0
-        || !whole.bytes().chain(fraction.bytes()).all(|it| it.is_ascii_digit())
-    {
+    let unsigned = text.as_bytes().strip_prefix(b"-").unwrap_or(text.as_bytes());
+    let digits = unsigned.iter().filter(|byte| byte.is_ascii_digit()).count();
+    let points = unsigned.iter().filter(|byte| **byte == b'.').count();
+    if digits == 0 || points > 1 || digits + points != unsigned.len() {
         return Err(Reject::format(tag, "a decimal number"));
     }
     Ok(Some(match text.starts_with('.') {
@@ -248,7 +279,7 @@ fn decimal<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Cow<'a, str>>, 
 }
 
 /// Like [`decimal`], for a field that some engines send as 0 when they mean none.
-fn nonzero<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Cow<'a, str>>, Reject> {
+fn nonzero<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Decimal<'a>>, Reject> {
     Ok(decimal(message, tag)?.filter(|it| it.bytes().any(|it| !matches!(it, b'0' | b'.'))))
 }
 
@@ -294,7 +325,10 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
         return unsupported("Fill or kill needs a limit price.");
     }
     let is_sent = |tag| message.get(tag).is_some_and(|it| it != b"0");
-    if let Some((tag, name)) = UNSUPPORTED_TAGS.into_iter().find(|it| is_sent(it.0)) {
+    // One pass shows that a usual order has none of them.
+    if message.fields.iter().any(|field| field.tag >= UNSUPPORTED_TAGS[0].0)
+        && let Some((tag, name)) = UNSUPPORTED_TAGS.into_iter().find(|it| is_sent(it.0))
+    {
         return unsupported(format!("{name} ({tag}) is not supported."));
     }
     check_age(message)?;
@@ -310,67 +344,67 @@ fn check_age(message: &Message<'_>) -> Result<(), Invalid> {
     }
 }
 
-/// Reads the symbol and the request's own id.
-fn common<'a>(message: &Message<'a>) -> Result<Parameters<'a>, Reject> {
-    let mut parameters = Vec::with_capacity(10);
-    parameters.push(("newClientOrderId", message.required(tag::CL_ORD_ID)?.into()));
-    parameters.push(("symbol", message.required(tag::SYMBOL)?.into()));
-    Ok(parameters)
+/// Returns the time in force that an order of this kind states.
+pub(crate) fn stated_time_in_force(
+    kind: OrderKind,
+    time_in_force: TimeInForce,
+) -> Option<TimeInForce> {
+    (kind.is_limit() && kind != OrderKind::LimitMaker).then_some(time_in_force)
 }
 
-/// Like [`common`], with the ids of an existing order.
-fn of_order<'a>(message: &Message<'a>) -> Result<Parameters<'a>, Reject> {
-    let mut parameters = common(message)?;
-    match order_id(message) {
-        // The client may not have seen the order's newest ClOrdID, or a placeholder may be there.
-        Some(id) => parameters.push(("orderId", id.to_string().into())),
-        None => {
-            parameters.push(("origClientOrderId", message.required(tag::ORIG_CL_ORD_ID)?.into()))
-        }
-    }
-    Ok(parameters)
+fn order_ids<'a>(message: &Message<'a>) -> Result<OrderIds<'a>, Reject> {
+    let client_order_id = message.required(tag::CL_ORD_ID)?;
+    let symbol = message.required(tag::SYMBOL)?;
+    let order = match order_id(message) {
+        Some(id) => OrderReference::Id(id, message.get(tag::ORIG_CL_ORD_ID)),
+        None => OrderReference::Name(message.required(tag::ORIG_CL_ORD_ID)?),
+    };
+    Ok(OrderIds { client_order_id, symbol, order })
 }
 
 fn new_order<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
-    let mut parameters = common(message)?;
+    let client_order_id = message.required(tag::CL_ORD_ID)?;
+    let symbol = message.required(tag::SYMBOL)?;
     let quantity = decimal(message, tag::ORDER_QTY)?;
     let quote_quantity = nonzero(message, tag::CASH_ORDER_QTY)?;
     if quantity.is_none() && quote_quantity.is_none() {
         return Err(Reject::missing(tag::ORDER_QTY).into());
     }
-    let amounts = [
-        ("quantity", quantity),
-        ("quoteOrderQty", quote_quantity),
-        ("price", nonzero(message, tag::PRICE)?),
-        ("stopPrice", nonzero(message, tag::STOP_PX)?),
-        ("icebergQty", nonzero(message, tag::MAX_FLOOR)?),
-    ];
-    parameters.extend(amounts.into_iter().filter_map(|(name, value)| Some((name, value?))));
+    let price = nonzero(message, tag::PRICE)?;
+    let stop_price = nonzero(message, tag::STOP_PX)?;
+    let iceberg = nonzero(message, tag::MAX_FLOOR)?;
     let (side, kind, time_in_force) = order_terms(message)?;
-    parameters.extend([("side", side.as_str().into()), ("type", kind.as_str().into())]);
-    if kind.is_limit() && kind != OrderKind::LimitMaker {
-        parameters.push(("timeInForce", time_in_force.as_str().into()));
-    }
-    Ok(RequestKind::New(parameters))
+    Ok(RequestKind::New(NewOrder {
+        client_order_id,
+        symbol,
+        side,
+        kind,
+        time_in_force: stated_time_in_force(kind, time_in_force),
+        quantity,
+        quote_quantity,
+        price,
+        stop_price,
+        iceberg,
+    }))
 }
 
 fn cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
-    Ok(RequestKind::Cancel(of_order(message)?))
+    Ok(RequestKind::Cancel(order_ids(message)?))
 }
 
 fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
-    let mut parameters = of_order(message)?;
+    let ids = order_ids(message)?;
     let quantity = decimal(message, tag::ORDER_QTY)?;
-    parameters.push(("quantity", quantity.ok_or_else(|| Reject::missing(tag::ORDER_QTY))?));
-    parameters.extend(nonzero(message, tag::PRICE)?.map(|it| ("price", it)));
+    let quantity = quantity.ok_or_else(|| Reject::missing(tag::ORDER_QTY))?;
+    let price = nonzero(message, tag::PRICE)?;
     // A value that cannot be parsed differs from every order's.
     let stop_price = nonzero(message, tag::STOP_PX)?;
     let stop_price = stop_price.map(|it| Price::parse(&it).unwrap_or(Price(u64::MAX)));
     let iceberg = nonzero(message, tag::MAX_FLOOR)?;
     let iceberg = iceberg.map(|it| Quantity::parse(&it).unwrap_or(Quantity(u64::MAX)));
     let (side, kind, time_in_force) = order_terms(message)?;
-    let modification = Modification { side, kind, time_in_force, stop_price, iceberg };
-    Ok(RequestKind::Modify(parameters, modification))
+    let repeated = Modification { side, kind, time_in_force, stop_price, iceberg };
+    Ok(RequestKind::Modify(OrderChange { ids, quantity, price, repeated }))
 }
 
 /// MassCancelRequestType (530) and MassStatusReqType (585).
@@ -391,8 +425,7 @@ fn mass_cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
     let symbol = scope(message, tag::MASS_CANCEL_REQUEST_TYPE, "1234567")?;
     let side = code(message, tag::SIDE, SIDES)?.map(side).transpose()?;
     check_age(message)?;
-    let parameters = symbol.map(|it| ("symbol", it.into())).into_iter().collect();
-    Ok(RequestKind::MassCancel(parameters, side))
+    Ok(RequestKind::MassCancel(symbol, side))
 }
 
 /// Copies these fields of a status request, for the store.

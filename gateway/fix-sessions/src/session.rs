@@ -269,7 +269,13 @@ impl Session {
             tag::SENDING_TIME,
             tag::TARGET_COMP_ID,
         ];
-        if let Some(tag) = once.into_iter().find(|it| message.all(*it).nth(1).is_some()) {
+        let mut counts = [0u32; 5];
+        for field in &message.fields {
+            if let Some(index) = once.iter().position(|tag| *tag == field.tag) {
+                counts[index] += 1;
+            }
+        }
+        if let Some((tag, _)) = once.into_iter().zip(counts).find(|(_, count)| *count > 1) {
             return Err(Reject::new(
                 tag,
                 RejectReason::TagAppearsMoreThanOnce,
@@ -343,6 +349,13 @@ impl Session {
     /// Records that the command of an application message was sent.
     pub const fn begin_request(&mut self) {
         self.requests_in_flight += 1;
+    }
+
+    /// Takes back the request that was just begun, as if its message had not been read. It must be the next message.
+    pub const fn put_back_request(&mut self) {
+        self.requests_in_flight -= 1;
+        self.expected -= 1;
+        self.window.1 = self.window.1.saturating_sub(1);
     }
 
     /// Records its result. `response` is needed if the events alone do not report it.

@@ -3,6 +3,7 @@
 //! **Invariants:** the numbers depend only on the events, so they are equal on every node. Which events cause a
 //! message is therefore part of the rules version.
 
+mod buffers;
 mod saved;
 
 use std::borrow::Cow;
@@ -12,8 +13,7 @@ use accounts::{Accounts, Order};
 use fix::{Message, msg_type, tag};
 use marketdata::Market;
 use protocol::command::{
-    CancelAllOrders, CancelNamedOrder, CancelOrder, ClientOrderId, MassCancel, ModifyOrder,
-    OrderRequest,
+    CancelAllOrders, CancelNamedOrder, CancelOrder, MassCancel, ModifyOrder, OrderRequest,
 };
 use protocol::event::CommandBegan;
 use protocol::fix_session::{
@@ -24,11 +24,12 @@ use protocol::{
 };
 use rustc_hash::FxHashMap;
 
+use self::buffers::ReportBuffers;
 use crate::connection_id::ConnectionId;
 use crate::executed::{Executed, ExecutedIds};
 use crate::message::{Outgoing, StoredMessage};
 use crate::orders::Orders;
-use crate::reports::{self, Reporter};
+use crate::reports::{ReportedOrders, Reporter};
 use crate::responses::lost_mass_cancel_report;
 use crate::session::{SENDING_TIME_TOLERANCE_S, too_low};
 
@@ -131,8 +132,6 @@ impl StoredSession {
 struct CommandState {
     rejected: Option<RejectReason>,
     closed_orders: u32,
-    /// The client order id that the next `OrderReplaced` replaces.
-    renamed_from: Option<ClientOrderId>,
 }
 
 /// The sessions of all accounts.
@@ -149,9 +148,9 @@ pub struct Store {
     /// The time of the last forced promotion; 0 if there was none.
     forced_at: Stamp,
     command: CommandState,
+    reported: ReportedOrders,
     changed: [AccountId; 2],
-    /// A buffer that is reused for each report.
-    scratch: Vec<u8>,
+    buffers: ReportBuffers,
 }
 
 impl Store {
@@ -164,9 +163,15 @@ impl Store {
             is_incomplete: false,
             forced_at: Stamp(0),
             command: CommandState::default(),
+            reported: ReportedOrders::default(),
             changed: [AccountId::NONE; 2],
-            scratch: Vec::new(),
+            buffers: ReportBuffers::default(),
         }
+    }
+
+    /// The number of messages that each session keeps.
+    pub const fn kept_max(&self) -> usize {
+        self.kept_max
     }
 
     #[inline]
@@ -298,6 +303,21 @@ impl Store {
     }
 
     fn apply_to_sessions(&mut self, event: &Event, command: &CommandBegan, reporter: Reporter<'_>) {
+        for (index, order) in self.reported.of(event).enumerate() {
+            let Some(sessions) = self.sessions.get_mut(&order.account) else { continue };
+            let is_response = is_fix_connection(command.session);
+            self.command.closed_orders +=
+                u32::from(is_response && matches!(event, Event::OrderClosed(_)));
+            let write = |out: &mut _| reporter.write(event, &order, out);
+            let Some(report) = self.buffers.report(order.account, command.stamp, write) else {
+                continue;
+            };
+            let copies = std::iter::repeat_n(report, sessions.len());
+            for (session, report) in sessions.iter_mut().zip(copies) {
+                session.push(report, self.kept_max);
+            }
+            self.changed[index] = order.account;
+        }
         match event {
             Event::FixSessionUpdated(it) => self.update(&it.update, command, reporter),
             Event::CommandRefused(it) => self.command.rejected = Some(it.reason),
@@ -309,22 +329,7 @@ impl Store {
             }
             Event::Promoted(promoted) if promoted.id_gap > 0 => self.forced_at = command.stamp,
             Event::GatewayAdmitted(it) => self.disconnect_gateway((it.node, it.slot)),
-            Event::OrderRenamed(it) => self.command.renamed_from = Some(it.client_order_id_before),
-            _ => {
-                for (index, (account, order)) in reports::orders_of(event).enumerate() {
-                    let renamed_from = self.command.renamed_from.take();
-                    let Some(sessions) = self.sessions.get_mut(&account) else { continue };
-                    let is_response = is_fix_connection(command.session);
-                    self.command.closed_orders +=
-                        u32::from(is_response && matches!(event, Event::OrderClosed(_)));
-                    self.scratch.clear();
-                    if reporter.write(event, order, renamed_from.as_ref(), &mut self.scratch) {
-                        let report = execution_report(&self.scratch, command.stamp);
-                        sessions.iter_mut().for_each(|it| it.push(report.clone(), self.kept_max));
-                        self.changed[index] = account;
-                    }
-                }
-            }
+            _ => {}
         }
     }
 

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::ops::RangeInclusive;
 
-use fix::{msg_type, tag};
+use fix::{Header, msg_type, tag};
 use protocol::Stamp;
 
-use crate::message::{CompIds, Outgoing};
+use crate::message::Outgoing;
 use crate::store::StoredSession;
 
 /// A numbered message that is ready to be written.
@@ -49,12 +49,16 @@ impl Transmit<'_> {
         Transmit { first_sent: Some(Stamp::NEVER), ..Transmit::of(first, message) }
     }
 
-    /// Appends the complete message. `now` is the machine's time.
+    /// Appends the complete message. `header` is a result of [`CompIds::header`](crate::CompIds::header).
     #[inline]
-    pub fn write(&self, comp_ids: &CompIds, now: Stamp, out: &mut Vec<u8>) {
-        let mut header = comp_ids.header(self.msg_type, self.number, now);
-        // Log time can be ahead of the clock, and engines reject a later OrigSendingTime.
-        header.orig_sending_time = self.first_sent.map(|it| it.min(now));
+    pub fn write(&self, header: Header<'_>, out: &mut Vec<u8>) {
+        let header = Header {
+            msg_type: self.msg_type,
+            msg_seq_num: self.number,
+            // Log time can be ahead of the clock, and engines reject a later OrigSendingTime.
+            orig_sending_time: self.first_sent.map(|first| first.min(header.sending_time)),
+            ..header
+        };
         header.write(out, |fields| fields.0.extend_from_slice(&self.body));
     }
 }
@@ -105,6 +109,20 @@ impl Transmitter {
         }
     }
 
+    /// Whether it has sent everything before this number, and nothing else is due first.
+    #[inline]
+    pub(crate) const fn is_next(&self, number: u32) -> bool {
+        self.next == number && self.resend.is_none() && !self.is_finished
+    }
+
+    /// Returns the next message, which the store does not have yet. It must not be a Logout.
+    #[inline]
+    pub(crate) fn next_early<'a>(&mut self, msg_type: &'a str, body: &'a [u8]) -> Transmit<'a> {
+        let number = self.next;
+        self.next += 1;
+        Transmit { number, msg_type, body: Cow::Borrowed(body), first_sent: None }
+    }
+
     /// Returns the next message to write.
     #[inline]
     pub(crate) fn poll<'a>(&mut self, session: &'a StoredSession) -> Option<Transmit<'a>> {
@@ -112,6 +130,10 @@ impl Transmitter {
             return None;
         }
         if let Some(resend) = &mut self.resend {
+            // The store has yet to get some of the messages that were sent early.
+            if resend.last >= session.next_outbound {
+                return None;
+            }
             let transmit = resend.step(session);
             self.resend.take_if(|it| it.next > it.last);
             return Some(transmit);

@@ -31,12 +31,15 @@ use crate::dialect::Fix;
 use crate::framing::FRAMING;
 use crate::input::Input;
 use crate::metrics::Counts;
-use crate::session::{Client, Session};
+use crate::session::{Client, Deferred, Session};
 use crate::translation::order_params;
 use crate::{Role, dialect, session_log};
 
 /// The timer of a connection that has no deadline.
 const LONG_WAIT: Duration = Duration::from_secs(3_600);
+
+/// The valid orders of a session are quick, so the clock is read only after this many.
+const MESSAGES_PER_CLOCK_READ: usize = 8;
 
 /// Accepts connections and serves each in its own task, until the gateway stops. `faults` is `None` unless fault
 /// injection is enabled.
@@ -86,6 +89,8 @@ struct Task<'a> {
     interceptor: Option<FixInterceptor>,
     /// When the next message that fault rules hold back is due.
     held_until: Option<Instant>,
+    /// A message from the interceptor that the session has deferred, and the faults that it runs with.
+    deferred: Option<(Vec<u8>, RequestFaults)>,
     /// `None` until the first message.
     session: Option<(Box<dyn Session>, Arc<Counts>)>,
     /// The response to the first message, if the connection cannot be served.
@@ -126,6 +131,7 @@ impl<'a> Task<'a> {
             interceptor: faults
                 .map(|it| FixInterceptor::new(it, peer, role.port(), &outbox, order_params)),
             held_until: None,
+            deferred: None,
             client: Client {
                 role,
                 peer: PeerId { connection: gateway.next_connection(), ..peer.id() },
@@ -184,7 +190,8 @@ impl<'a> Task<'a> {
         // One timer serves the connection's lifetime, to avoid setting and dropping one in each iteration.
         let mut timer = pin!(sleep_until(self.received_at + self.fairness.receive_timeout()));
         loop {
-            self.placement.move_to(self.thread()).await;
+            let thread = self.thread();
+            self.placement.move_to(thread).await;
             let has_input = self.wait(timer.as_mut()).await?;
             if has_input && self.session.is_none() {
                 // Checking a Logon's signature is slow, so it waits its turn among the busy connections.
@@ -201,7 +208,7 @@ impl<'a> Task<'a> {
                 self.progress = ReadProgress::Some;
             }
             if self.progress == ReadProgress::Some {
-                self.read(now)?;
+                self.read(thread, now)?;
             }
             let next = self.check_deadlines(now)?;
             self.write(now).await?;
@@ -245,10 +252,10 @@ impl<'a> Task<'a> {
         Ok(has_input)
     }
 
-    /// Runs the received messages until the time slice ends or the session takes no more.
-    fn read(&mut self, began: Instant) -> Result<(), EndReason> {
+    /// Runs the received messages until the time slice ends, or the session takes no more on this thread.
+    fn read(&mut self, thread: Thread, began: Instant) -> Result<(), EndReason> {
         let (gateway, mut messages) = (self.gateway, 0);
-        if self.thread() == Thread::Views {
+        if thread == Thread::Views {
             // If the log cannot be read, the gateway stops.
             drop(gateway.current_views());
         }
@@ -260,7 +267,11 @@ impl<'a> Task<'a> {
                 self.progress = ReadProgress::All;
             } else {
                 messages += 1;
-                if is_slice_over(began, &self.client.outbox) {
+                let is_quick = thread == Thread::Orders
+                    && !self.has_fault
+                    && messages % MESSAGES_PER_CLOCK_READ != 0;
+                if self.thread() != thread || !is_quick && is_slice_over(began, &self.client.outbox)
+                {
                     break;
                 }
             }
@@ -292,7 +303,7 @@ impl<'a> Task<'a> {
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
     fn handle_next_frame(&mut self, core: &mut OrderGuard<'_>) -> Result<bool, EndReason> {
         let (is_sbe, unread) = (self.input.is_sbe(), self.input.unread());
-        let held = self.interceptor.as_mut().and_then(|it| it.next_message(core));
+        let held = self.next_intercepted(core);
         let frame = held.as_deref().map(Ok).or_else(|| self.input.next_frame());
         let Some(frame) = frame else { return Ok(false) };
         if let (None, Ok(bytes), Some(interceptor)) = (&held, frame, &mut self.interceptor)
@@ -309,20 +320,28 @@ impl<'a> Task<'a> {
             self.session.iter().for_each(|(_, counts)| counts.opened.increment());
         }
         let (session, counts) = self.session.as_mut().ok_or(Some(Close::LoggedOut))?;
-        if frame.is_ok() {
-            counts.received.increment();
-        }
         let is_injected = core.request_faults.rejection.is_some();
         let mut garbled = None;
         let is_too_long = frame == Err(FrameError::TooLong);
-        let fault = match (message, frame) {
+        let handled = match (message, frame) {
             (Some(message), _) => session.handle_message(core, &message, self.received_at),
             (None, Err(error)) if !is_sbe => {
                 garbled = Some(error);
-                Some(Fault::Invalid)
+                Ok(Some(Fault::Invalid))
             }
-            (None, frame) => session.handle_sbe_frame(core, frame, self.received_at),
+            (None, frame) => Ok(session.handle_sbe_frame(core, frame, self.received_at)),
         };
+        let fault = match handled {
+            Ok(fault) => fault,
+            Err(Deferred) => {
+                self.deferred = held.map(|bytes| (bytes, std::mem::take(&mut core.request_faults)));
+                self.input.put_back(unread);
+                return Ok(true);
+            }
+        };
+        if frame.is_ok() {
+            counts.received.increment();
+        }
         if let Some(error) = garbled {
             session.handle_garbled(core, error, self.input.taken_since(unread));
         }
@@ -340,6 +359,17 @@ impl<'a> Task<'a> {
             return close.map_or(Ok(true), |close| Err(Some(close)));
         }
         Ok(true)
+    }
+
+    /// Returns the next message that fault rules have let pass, and sets the faults that it runs with.
+    #[inline]
+    fn next_intercepted(&mut self, core: &mut OrderGuard<'_>) -> Option<Vec<u8>> {
+        let interceptor = self.interceptor.as_mut()?;
+        let Some((bytes, faults)) = self.deferred.take() else {
+            return interceptor.next_message(core);
+        };
+        core.request_faults = faults;
+        Some(bytes)
     }
 
     /// Unread bytes are an incomplete message only if all input was handled, not if reading is paused.

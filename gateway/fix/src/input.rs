@@ -80,6 +80,11 @@ impl Input {
         &self.bytes[self.bytes.len() - unread..self.start]
     }
 
+    /// Makes the bytes unread that were taken since this many were unread.
+    pub(crate) fn put_back(&mut self, unread: usize) {
+        self.start = self.bytes.len() - unread;
+    }
+
     pub(crate) fn unread(&self) -> usize {
         self.bytes.len() - self.start
     }

@@ -61,11 +61,16 @@ pub(crate) fn machine_time() -> Stamp {
     Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_nanos() as u64))
 }
 
+/// A session has not handled a message. It must get it again, once it reads and is on the thread that it asks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Deferred;
+
 /// One dialect's state for one connection. Methods that take the core are called under its lock.
 ///
 /// The other methods are called whenever the connection's task runs. [`Outbox::interrupt`] makes it run.
 pub trait Session: Send {
-    /// Returns the thread that serves its connection.
+    /// Returns the thread that serves its connection. It gets its next message there, and on the view thread the views
+    /// have all published events.
     fn thread(&self) -> Thread;
 
     /// Handles a message that has a valid frame. Returns a fault if the message was invalid: a long run of such
@@ -75,7 +80,7 @@ pub trait Session: Send {
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
-    ) -> Option<Fault>;
+    ) -> Result<Option<Fault>, Deferred>;
 
     /// Handles bytes that are not a message. They have been skipped. After [`FrameError::TooLong`] the
     /// connection ends.

@@ -2,7 +2,7 @@
 
 use binance_api::params::Params;
 use fix::Message;
-use fix_sessions::{Request, RequestKind};
+use fix_sessions::{Parameters, Request, RequestKind};
 
 use crate::binance;
 
@@ -17,16 +17,16 @@ pub(crate) fn order_params<'a>(message: &Message<'a>, is_standard: bool) -> Para
 fn of_standard_fix<'a>(message: &Message<'a>) -> Option<Params<'a>> {
     // The number only goes into responses.
     let request = Request::parse(message, 0).ok()??;
-    let parameters = match request.kind {
-        RequestKind::New(parameters)
-        | RequestKind::Cancel(parameters)
-        | RequestKind::MassCancel(parameters, _) => parameters,
-        RequestKind::Modify(parameters, modification) => modification.as_cancel_replace(parameters),
-        RequestKind::Status(_) | RequestKind::Rejected(_) => return None,
-    };
+    Some(to_params(match request.kind {
+        RequestKind::Modify(change) => change.as_cancel_replace(),
+        kind => kind.parameters(),
+    }))
+}
+
+pub(crate) fn to_params(parameters: Parameters<'_>) -> Params<'_> {
     let mut params = Params::with_capacity(parameters.len());
     for (name, value) in parameters {
         params.add(name, value);
     }
-    Some(params)
+    params
 }

@@ -14,7 +14,8 @@ use protocol::{Price, Quantity};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use values::{INTEGER_RANGE, parse_boolean, parse_integer, parse_signed, parse_units};
+pub use values::parse_units;
+use values::{INTEGER_RANGE, parse_boolean, parse_integer, parse_signed};
 
 /// More parameters than any Binance request has.
 pub const PARAMS_MAX: usize = 64;

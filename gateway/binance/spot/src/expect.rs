@@ -47,6 +47,15 @@ pub enum Expect {
 }
 
 impl Expect {
+    /// A reduction of an order is an amend. Any other change counts toward the order limits, as a cancel-replace does.
+    pub const fn of_modification(is_reduction: bool) -> Expect {
+        if is_reduction {
+            return Expect::Amend;
+        }
+        let kind = OrderKind::Limit;
+        Expect::CancelReplace { kind, response: ResponseKind::Ack, cancels_anyway: false }
+    }
+
     /// Orders that the command places, for the unfilled order count.
     pub const fn orders_placed(&self) -> u32 {
         match self {

@@ -1,9 +1,9 @@
 //! The typed fields of a new order and of a cancel. Every protocol's request becomes these, and one function validates
 //! each of the two.
 
-use binance_api::params::Params;
+use binance_api::params::{Params, parse_units};
 use gateway_core::error::ApiError;
-use protocol::command::ClientOrderId;
+use protocol::command::{ClientOrderId, ModifyOrder};
 use protocol::number::parse_decimal;
 use protocol::{
     CancelRestrictions, OrderKind, PegPrice, Price, Quantity, Side, StpMode, TimeInForce,
@@ -46,6 +46,35 @@ pub struct CancelFields {
     pub original_client_order_id: Field<ClientOrderId>,
     pub restrictions: Field<CancelRestrictions>,
     pub client_order_id: Field<ClientOrderId>,
+}
+
+/// The fields of a request that needs no text parameters.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum TypedFields {
+    NewOrder(NewOrderFields),
+    Cancel(CancelFields),
+    /// A change that was compared with its order. A reduction keeps the order's price, and does not raise its quantity.
+    Modify {
+        command: ModifyOrder,
+        is_reduction: bool,
+    },
+}
+
+/// Returns a field that was sent, and is valid.
+pub const fn valid<T>(value: T) -> Field<T> {
+    Some(Ok(value))
+}
+
+/// Reads a price or a quantity in units of 10^-8. Returns `None` if its parameter would be rejected.
+#[inline]
+pub fn parse_amount(text: &str) -> Option<u64> {
+    parse_units("", text).ok()
+}
+
+/// Reads the id that a request gives to an order or a cancel. Returns `None` if its parameter would be rejected.
+#[inline]
+pub fn parse_client_order_id(text: &str) -> Option<ClientOrderId> {
+    ClientOrderId::new(text).ok().filter(accounts::ids::is_allowed)
 }
 
 /// The parameter names of one order. A name is empty if the request has no such parameter.

@@ -10,13 +10,13 @@ use gateway_core::state::CommandSender;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::{ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest};
 use methods::Method;
-use protocol::command::{OrderRequest, key_permission};
+use protocol::command::{ModifyOrder, OrderRequest, key_permission};
 use protocol::{Command, CommandPart, Envelope, Event, QuantityUnit, Stamp};
 
 use crate::executions::ResponseKind;
 use crate::expect::CommandResult;
 use crate::expect::Expect;
-use crate::order_fields::{CancelFields, NewOrderFields};
+use crate::order_fields::TypedFields;
 use crate::order_handler::OrderHandler;
 use crate::sent_command::SentCommand;
 use crate::trading::order_params::{OrderOwner, validate};
@@ -154,32 +154,33 @@ impl SessionRequest<'_> {
     }
 }
 
-/// A new order or a cancel whose fields a binary protocol has decoded, without any text in between.
+/// A request whose fields a protocol has decoded itself, without text parameters in between.
 pub struct TypedRequest<'a> {
     pub symbol: &'a str,
     pub fields: TypedFields,
     pub caller: Caller,
     pub peer: PeerId,
     pub timing: Timing,
+    /// As in [`CommandSender`].
+    pub numbers: Option<CommandId>,
+    /// The exchange's time.
+    pub now: Stamp,
     pub received_at: Instant,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TypedFields {
-    NewOrder(NewOrderFields),
-    Cancel(CancelFields),
 }
 
 impl TypedRequest<'_> {
     /// Like [`SessionRequest::send`] for a request without weight. If a check fails, nothing has happened, and it
     /// returns `None`. The caller then runs a [`SessionRequest`], whose parameters are needed to record the error.
-    #[inline]
-    pub fn try_send(self, core: &mut OrderCore, responder: impl Responder) -> Option<CommandId> {
-        let TypedRequest { symbol, fields, caller, peer, timing, received_at } = self;
+    #[inline(always)]
+    pub fn try_send<R: Responder>(
+        self,
+        core: &mut OrderCore,
+        responder: impl FnOnce() -> R,
+    ) -> Option<CommandId> {
+        let TypedRequest { symbol, fields, caller, peer, timing, numbers, now, received_at } = self;
         if core.request_faults.rejection.is_some() {
             return None;
         }
-        let now = core.state.now();
         let key = session_key(&core.state, caller).ok()?;
         permitted(key.permissions, Security::Trade).ok()?;
         let client = limited_client(key, peer, caller);
@@ -200,12 +201,13 @@ impl TypedRequest<'_> {
         );
         let mut sent = built.ok()?;
         sent.client = None;
-        core.send(command, sent.sender(received_at), Box::new(Pending { sent, responder })).ok()
+        let sender = CommandSender { numbers, ..sent.sender(received_at) };
+        core.send(command, sender, Box::new(Pending { sent, responder: responder() })).ok()
     }
 }
 
 impl TypedFields {
-    #[inline]
+    #[inline(always)]
     fn validate(
         self,
         owner: OrderOwner<'_>,
@@ -232,6 +234,15 @@ impl TypedFields {
                 // A session's responder does not depend on the kind of response.
                 let expect = Expect::Place { kind, response: ResponseKind::Ack };
                 Some((Method::PlaceOrder, (new_order(envelope, order, false), expect)))
+            }
+            TypedFields::Modify { command, is_reduction } => {
+                if command.instrument != owner.instrument.id
+                    || !has_precision(command.quantity.0.into(), definition.base_precision)
+                {
+                    return None;
+                }
+                let command = ModifyOrder { envelope, ..command }.into();
+                Some((Method::ModifyOrder, (command, Expect::of_modification(is_reduction))))
             }
         }
     }

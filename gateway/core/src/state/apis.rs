@@ -48,6 +48,9 @@ pub trait ClientApi<S = Views>: Send {
     /// result. It may be called again for the same command.
     fn ended(&mut self, _state: &S) {}
 
+    /// Called after the events that were read together. On the view thread that is always the end of a command.
+    fn batch_ended(&mut self, _state: &S) {}
+
     /// Called about once a second, with the system time.
     fn sweep(&mut self, _now: Stamp, _state: &S) {}
 
@@ -114,6 +117,10 @@ impl<S: 'static> ActiveApis<'_, S> {
     #[inline]
     pub(super) fn settle(&mut self, state: &S) {
         self.each().for_each(|api| api.settle(state));
+    }
+
+    pub(super) fn end_batch(&mut self, state: &S) {
+        self.each().for_each(|api| api.batch_ended(state));
     }
 
     /// Notifies each API that the newest command has no more events.

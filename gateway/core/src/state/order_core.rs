@@ -222,6 +222,7 @@ impl OrderCore {
             pass.state.view_queue.set_position(self.index, position);
             self.position = position;
         }
+        pass.apis.end_batch(pass.state);
         Ok(())
     }
 

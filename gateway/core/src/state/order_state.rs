@@ -74,8 +74,14 @@ impl OrderState {
     /// Returns the deadline of a command that has no `recvWindow`, such as an operator's. In a recorded
     /// market hours may pass while a command is in flight, so there it has no deadline.
     pub fn own_deadline(&self) -> Stamp {
+        self.own_deadline_at(self.now())
+    }
+
+    /// Like [`OrderState::own_deadline`], for a caller that has read the time.
+    #[inline]
+    pub fn own_deadline_at(&self, now: Stamp) -> Stamp {
         match self.shared.options.time {
-            Time::Machine => Stamp(self.now().0.saturating_add(COMMAND_TTL_NS)),
+            Time::Machine => Stamp(now.0.saturating_add(COMMAND_TTL_NS)),
             Time::Recorded { .. } => Stamp::NEVER,
         }
     }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use protocol::event::CommandBegan;
 use protocol::fix_session::is_fix_connection;
 use protocol::{AccountId, Envelope, Event};
+use rustc_hash::FxHashMap;
 
 use super::failure::Failure;
 use super::limits::Statuses;
@@ -80,8 +81,9 @@ pub struct PendingRequests {
     /// By the index in their ids.
     entries: Vec<Option<PendingEntry>>,
     count: usize,
-    /// The commands that carry their session's numbers instead of their request's id. They complete in this order.
-    session_commands: VecDeque<(SessionCommand, RequestId)>,
+    /// The commands that carry their session's numbers instead of their request's id, by that session. Those of one
+    /// session complete in this order.
+    session_commands: FxHashMap<u32, VecDeque<(SessionCommand, RequestId)>>,
 }
 
 impl PendingRequests {
@@ -97,7 +99,9 @@ impl PendingRequests {
 
     #[inline]
     pub(super) fn insert(&mut self, entry: PendingEntry, command: Option<SessionCommand>) {
-        self.session_commands.extend(command.map(|it| (it, entry.id)));
+        if let Some(command @ (session, ..)) = command {
+            self.session_commands.entry(session).or_default().push_back((command, entry.id));
+        }
         let index = entry.id.1 as usize;
         if index >= self.entries.len() {
             self.entries.resize_with(index + 1, || None);
@@ -112,10 +116,10 @@ impl PendingRequests {
         let CommandBegan { session, request, kind, .. } = *command;
         let mut id = (session, request);
         if is_fix_connection(session) {
-            let at =
-                self.session_commands.iter().position(|it| it.0 == (session, request, kind))?;
+            let commands = self.session_commands.get_mut(&session)?;
+            let at = commands.iter().position(|(sent, _)| *sent == (session, request, kind))?;
             // Earlier commands were lost, and their requests time out.
-            id = self.session_commands.drain(..=at).next_back()?.1;
+            id = commands.drain(..=at).next_back()?.1;
         }
         let entry = self.entries.get_mut(id.1 as usize)?.take_if(|it| it.id == id)?;
         self.count -= 1;
@@ -130,6 +134,11 @@ impl PendingRequests {
                 .filter_map(|entry| entry.take_if(|it| it.since.elapsed() >= after)),
         );
         self.count -= late.len();
+        // A session has no end here, so it is dropped when none of its requests waits.
+        let is_pending = |id: &RequestId| {
+            self.entries[id.1 as usize].as_ref().is_some_and(|entry| entry.id == *id)
+        };
+        self.session_commands.retain(|_, commands| commands.iter().any(|(_, id)| is_pending(id)));
         late
     }
 }

@@ -119,6 +119,12 @@ impl ViewCore {
         self.position
     }
 
+    /// The last command of which the views have all events.
+    pub const fn complete_sequence(&self) -> Sequence {
+        let is_inside_command = self.target != self.position;
+        Sequence(self.views.sequence.0.saturating_sub(is_inside_command as u64))
+    }
+
     /// Returns the exchange's time.
     pub fn now(&self) -> Stamp {
         self.shared.time_at(self.views.stamp.max(self.views.latest_trade))
@@ -163,6 +169,7 @@ impl ViewCore {
         if is_done {
             self.position = self.target;
             apis.end_command(views);
+            apis.end_batch(views);
             views.settle();
             views.host.served(views.sequence);
         }

@@ -9,7 +9,7 @@
 //!   (u64); owner; the count and the kept messages; the count and the unsent responses, each a request's number and
 //!   a message; the time of its last reset (u64).
 //! - Ids: account; for the newer and the older ClOrdIDs a count, and for each its hash and order (u64 each),
-//!   instrument and MsgSeqNum.
+//!   instrument and MsgSeqNum. Of equal hashes the last one counts.
 //! - Owner: the number of its Logon response, or only 0 if there is no owner; node and slot (u8 each); incarnation;
 //!   connection id.
 //! - Message: the index of its content, which sessions share. At its first use there follow the stamp (u64),
@@ -17,15 +17,15 @@
 //!
 //! Format 2 lacks the time of the promotion, and format 1 also the ids and the time of the reset.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::sync::Arc;
+use std::collections::{BTreeMap, VecDeque};
 
+use bytes::Bytes;
 use protocol::saved::LoadError;
 use protocol::{AccountId, InstrumentId, OrderId, Sequence, Stamp, Text};
 use rustc_hash::FxHashMap;
 
 use super::{ConnectionId, Owner, Store, StoredSession};
-use crate::executed::{Executed, ExecutedIds};
+use crate::executed::{Executed, ExecutedIds, Generation};
 use crate::message::StoredMessage;
 
 const FORMAT: u32 = 3;
@@ -33,8 +33,9 @@ const FORMAT: u32 = 3;
 #[derive(Default)]
 struct Writer {
     bytes: Vec<u8>,
-    /// The index of each body that was written, by its address.
-    bodies: FxHashMap<*const u8, u32>,
+    /// The index of each body that was written and that sessions may share, by its address.
+    shared: FxHashMap<*const u8, u32>,
+    bodies: u32,
 }
 
 impl Writer {
@@ -48,18 +49,22 @@ impl Writer {
     }
 
     /// Writes the index of a message's body, and the message itself if this is its first use.
-    fn message(&mut self, message: &StoredMessage) {
-        let next = self.bodies.len() as u32;
-        let index = *self.bodies.entry(message.body.as_ptr()).or_insert(next);
+    fn message(&mut self, message: &StoredMessage, may_be_shared: bool) {
+        let mut index = self.bodies;
+        // Empty bodies have the same address.
+        if may_be_shared && !message.body.is_empty() {
+            index = *self.shared.entry(message.body.as_ptr()).or_insert(index);
+        }
         self.number(index);
-        if index == next {
+        if index == self.bodies {
+            self.bodies += 1;
             self.bytes.extend(message.stamp.0.to_le_bytes());
             self.counted(message.msg_type.as_bytes());
             self.counted(&message.body);
         }
     }
 
-    fn session(&mut self, account: AccountId, session: &StoredSession) {
+    fn session(&mut self, account: AccountId, session: &StoredSession, is_alone: bool) {
         self.number(account.0);
         self.counted(session.comp_id.as_bytes());
         self.number(session.next_inbound);
@@ -72,11 +77,11 @@ impl Writer {
             self.number(connection.number);
         }
         self.number(session.messages.len() as u32);
-        session.messages.iter().for_each(|it| self.message(it));
+        session.messages.iter().for_each(|it| self.message(it, !is_alone));
         self.number(session.unreported.len() as u32);
         for (request, message) in &session.unreported {
             self.number(*request);
-            self.message(message);
+            self.message(message, false);
         }
         self.bytes.extend(session.started.0.to_le_bytes());
     }
@@ -84,8 +89,8 @@ impl Writer {
     fn executed(&mut self, account: AccountId, ids: &ExecutedIds) {
         self.number(account.0);
         for generation in &ids.generations {
-            self.number(generation.len() as u32);
-            for (hash, Executed { instrument, order, number }) in BTreeMap::from_iter(generation) {
+            self.number(generation.requests.len() as u32);
+            for (hash, Executed { instrument, order, number }) in &generation.requests {
                 self.bytes.extend([hash.to_le_bytes(), order.0.to_le_bytes()].as_flattened());
                 self.number(instrument.0);
                 self.number(*number);
@@ -121,7 +126,7 @@ impl<'a> Reader<'a> {
         let index = self.number()? as usize;
         if index == self.messages.len() {
             let stamp = Stamp(u64::from_le_bytes(self.array()?));
-            let (msg_type, body) = (self.text()?, Arc::from(self.counted()?));
+            let (msg_type, body) = (self.text()?, Bytes::copy_from_slice(self.counted()?));
             self.messages.push(StoredMessage { msg_type, body, stamp });
         }
         self.messages.get(index).cloned()
@@ -163,20 +168,19 @@ impl<'a> Reader<'a> {
         Some((account, session))
     }
 
-    fn executed(&mut self) -> Option<HashMap<u64, Executed>> {
-        (0..self.number()?)
-            .map(|_| {
-                let [hash, order] = [self.array()?, self.array()?].map(u64::from_le_bytes);
-                Some((
-                    hash,
-                    Executed {
-                        order: OrderId(order),
-                        instrument: InstrumentId(self.number()?),
-                        number: self.number()?,
-                    },
-                ))
-            })
-            .collect()
+    fn executed(&mut self) -> Option<Generation> {
+        let requests = (0..self.number()?).map(|_| {
+            let [hash, order] = [self.array()?, self.array()?].map(u64::from_le_bytes);
+            Some((
+                hash,
+                Executed {
+                    order: OrderId(order),
+                    instrument: InstrumentId(self.number()?),
+                    number: self.number()?,
+                },
+            ))
+        });
+        requests.collect::<Option<_>>().map(Generation::of)
     }
 
     fn store(&mut self, format: u32, kept_max: usize) -> Option<Store> {
@@ -213,7 +217,8 @@ impl Store {
         let mut accounts: Vec<_> = self.sessions.iter().collect();
         accounts.sort_unstable_by_key(|(account, _)| **account);
         for (account, sessions) in accounts {
-            sessions.iter().for_each(|it| writer.session(*account, it));
+            sessions.iter().for_each(|it| writer.session(*account, it, sessions.len() == 1));
+            writer.shared.clear();
         }
         writer.number(self.executed.len() as u32);
         for (account, ids) in BTreeMap::from_iter(&self.executed) {

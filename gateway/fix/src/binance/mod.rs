@@ -23,6 +23,7 @@ mod sessions;
 pub mod testing;
 #[cfg(test)]
 mod tests;
+mod text_requests;
 
 pub(crate) use api::BinanceFix;
 pub(crate) use requests::order_params;

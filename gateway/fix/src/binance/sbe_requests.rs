@@ -5,8 +5,7 @@
 
 use std::sync::LazyLock;
 
-use binance_spot::order_fields::{CancelFields, Field, NewOrderFields};
-use binance_spot::session_request::TypedFields;
+use binance_spot::order_fields::{CancelFields, Field, NewOrderFields, TypedFields, valid};
 use protocol::command::ClientOrderId;
 use protocol::{OrderKind, Price, Quantity, Side, Stamp, StpMode, TimeInForce};
 use sbe::frame::{HEADER_BYTES, SOFH_BYTES};
@@ -79,7 +78,7 @@ impl<const N: usize> Template<N> {
 }
 
 /// Returns `None` unless the frame is a usual request, and well-formed.
-#[inline]
+#[inline(always)]
 pub(super) fn decode(frame: &[u8]) -> Option<SbeRequest<'_>> {
     let header = FIX.header(frame.get(SOFH_BYTES..)?).ok()?;
     if header.schema_id != SchemaId::FIX.id
@@ -111,7 +110,7 @@ pub(super) fn decode(frame: &[u8]) -> Option<SbeRequest<'_>> {
     })
 }
 
-#[inline]
+#[inline(always)]
 fn new_order(block: &[u8], client_order_id: Field<ClientOrderId>) -> Option<NewOrderFields> {
     let [
         price_exponent,
@@ -171,10 +170,6 @@ fn cancel(
     })
 }
 
-const fn valid<T>(value: T) -> Field<T> {
-    Some(Ok(value))
-}
-
 /// Converts a field that may be null. Returns `None` if its value is not usual.
 #[inline]
 fn optional<T>(value: Option<u64>, convert: impl Fn(u64) -> Option<T>) -> Option<Field<T>> {
@@ -201,11 +196,12 @@ fn units(mantissa: u64, unit: u64) -> Option<u64> {
     mantissa.checked_mul(unit).filter(|units| i64::try_from(*units).is_ok())
 }
 
-fn with_code<T: Copy>(all: &[T], code_of: fn(T) -> u8, code: u64) -> Option<T> {
+pub(super) fn with_code<T: Copy>(all: &[T], code_of: fn(T) -> u8, code: u64) -> Option<T> {
     all.iter().copied().find(|value| u64::from(code_of(*value)) == code)
 }
 
-fn id(text: &[u8]) -> Option<ClientOrderId> {
+#[inline]
+pub(super) fn id(text: &[u8]) -> Option<ClientOrderId> {
     let text = str::from_utf8(text).ok().filter(|_| is_id(text, usize::MAX))?;
     ClientOrderId::new(text).ok()
 }

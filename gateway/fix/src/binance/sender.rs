@@ -6,7 +6,7 @@ use fix::time::Precision;
 use fix::{Fields, Header, Message, RejectReason, msg_type, tag};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{Close, Outbox};
-use protocol::{MILLISECOND_NS, Stamp};
+use protocol::{MILLISECOND_NS, SECOND_NS, Stamp};
 use sbe::template::fix as template;
 use sbe::{Writer, frame, tag_value};
 use tokio::time::Instant;
@@ -37,6 +37,8 @@ struct State {
     last_sent: Instant,
     /// The same moment on the machine's clock.
     last_sent_at: Stamp,
+    /// That of the last message.
+    sending_time: Stamp,
     encoding: Encoding,
     /// The text of the Logout, or of the Reject of the Logon.
     end_reason: Option<String>,
@@ -70,6 +72,7 @@ impl Sender {
             last_number: 0,
             last_sent: Instant::now(),
             last_sent_at: Stamp(0),
+            sending_time: Stamp(0),
             encoding: Encoding::Text,
             end_reason: None,
         });
@@ -89,17 +92,20 @@ impl Sender {
     }
 
     /// Like `send_event`, for an execution report. `sbe` appends it as a frame, and is told whether to write the short
-    /// form.
+    /// form. `now` is the machine's time, which the reports of one batch of events share.
     #[inline]
     pub(super) fn send_report(
         &self,
+        now: Stamp,
         mut text: impl FnMut(&mut Fields<'_>),
         sbe: impl FnOnce(&mut Vec<u8>, bool),
     ) {
         let state = &mut *self.state();
         self.0.outbox.push_framed(false, None, |out| match state.encoding {
-            Encoding::Text => self.write(state, out, msg_type::EXECUTION_REPORT, &mut text),
-            Encoding::Sbe { is_mini, .. } => self.write_sbe(state, out, |out| sbe(out, is_mini)),
+            Encoding::Text => self.write(state, now, out, msg_type::EXECUTION_REPORT, &mut text),
+            Encoding::Sbe { is_mini, .. } => {
+                self.write_sbe(state, now, out, |out| sbe(out, is_mini))
+            }
         });
     }
 
@@ -129,23 +135,24 @@ impl Sender {
 
     fn queue(&self, msg_type: &str, is_urgent: bool, body: &mut dyn FnMut(&mut Fields<'_>)) {
         let mut state = self.state();
-        self.0
-            .outbox
-            .push_framed(is_urgent, None, |out| self.write(&mut state, out, msg_type, body));
+        self.0.outbox.push_framed(is_urgent, None, |out| {
+            self.write(&mut state, machine_time(), out, msg_type, body)
+        });
     }
 
     /// Appends a message with the next number.
     fn write(
         &self,
         state: &mut State,
+        now: Stamp,
         out: &mut Vec<u8>,
         msg_type: &str,
         body: &mut dyn FnMut(&mut Fields<'_>),
     ) {
         if let Encoding::Sbe { is_mini, .. } = state.encoding {
-            return self.write_sbe(state, out, |out| translate(out, msg_type, body, is_mini));
+            return self.write_sbe(state, now, out, |out| translate(out, msg_type, body, is_mini));
         }
-        let (msg_seq_num, sending_time) = self.next_message(state);
+        let (msg_seq_num, sending_time) = self.next_message(state, now);
         let header = Header {
             msg_seq_num,
             msg_type,
@@ -159,26 +166,35 @@ impl Sender {
     }
 
     /// Completes the frame that `append` writes, with the next number.
-    fn write_sbe(&self, state: &mut State, out: &mut Vec<u8>, append: impl FnOnce(&mut Vec<u8>)) {
+    fn write_sbe(
+        &self,
+        state: &mut State,
+        now: Stamp,
+        out: &mut Vec<u8>,
+        append: impl FnOnce(&mut Vec<u8>),
+    ) {
         let start = out.len();
         append(out);
         if let Encoding::Sbe { is_deprecated: true, .. } = state.encoding {
             frame::downgrade(out, start);
         }
-        let (number, sending_time) = self.next_message(state);
+        let (number, sending_time) = self.next_message(state, now);
         frame::finish(&mut out[start..], number, (sending_time.0 / 1_000) as i64);
     }
 
     /// Returns the number and the SendingTime of the next message.
-    fn next_message(&self, state: &mut State) -> (u32, Stamp) {
-        let now = machine_time();
-        // Heartbeats need no finer time, so a burst reads only one clock for each message.
+    #[inline]
+    fn next_message(&self, state: &mut State, now: Stamp) -> (u32, Stamp) {
+        // A response may have been queued since the batch of a report began. A larger step is one of the clock.
+        let is_overtaken = (now.0..now.0 + SECOND_NS).contains(&state.sending_time.0);
+        state.sending_time = if is_overtaken { state.sending_time } else { now };
+        // Heartbeats need no finer time, so a burst does not read their clock for each message.
         if now.0.abs_diff(state.last_sent_at.0) > MILLISECOND_NS {
             (state.last_sent, state.last_sent_at) = (Instant::now(), now);
         }
         state.last_number = state.last_number.wrapping_add(1);
         self.0.counts.sent.increment();
-        (state.last_number, now)
+        (state.last_number, state.sending_time)
     }
 
     pub(super) fn encoding(&self) -> Encoding {
@@ -216,15 +232,15 @@ impl market_data::Sender for Sender {
             self.0.counts.rejects.increment();
         }
         let mut state = self.state();
-        self.0
-            .outbox
-            .publish_framed(wake_list, |out| self.write(&mut state, out, msg_type, &mut body));
+        self.0.outbox.publish_framed(wake_list, |out| {
+            self.write(&mut state, machine_time(), out, msg_type, &mut body)
+        });
     }
 
     fn send_sbe(&self, template: u16, block_length: u16, body: &[u8], wake_list: &mut WakeList) {
         let mut state = self.state();
         self.0.outbox.publish_framed(wake_list, |out| {
-            self.write_sbe(&mut state, out, |out| {
+            self.write_sbe(&mut state, machine_time(), out, |out| {
                 frame::begin(out, template, block_length);
                 out.extend_from_slice(body);
             });

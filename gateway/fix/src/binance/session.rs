@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use binance_api::window::{Clocks, Window};
 use binance_spot::SPOT;
-use binance_spot::session_request::{SessionRequest, Timing, TypedFields, TypedRequest};
+use binance_spot::order_fields::TypedFields;
+use binance_spot::session_request::{SessionRequest, Timing, TypedRequest};
 use fix::frame::FrameError;
 use fix::{Field, Message, msg_type, tag};
 use gateway_core::error::ApiError;
@@ -15,6 +16,7 @@ use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::Close;
 use gateway_core::wire::threads::Thread;
+use protocol::Stamp;
 use sbe::tag_value::FrameReader;
 use tokio::time::Instant;
 
@@ -28,10 +30,10 @@ use super::requests::RequestKind;
 use super::responses::{PendingRequest, Response, allows_failure, needs_reject, repeated_fields};
 use super::sender::{Encoding, Sender};
 use super::sessions::{AwaitedCommand, Entry};
-use super::{COMP_ID, encoding, sbe_requests};
+use super::{COMP_ID, encoding, sbe_requests, text_requests};
 use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
-use crate::session::{Client, Session};
+use crate::session::{Client, Deferred, Session};
 use crate::{Role, session_log};
 
 const COMP_ID_LENGTH_MAX: usize = 8;
@@ -85,6 +87,16 @@ struct Active {
     counts_attempts: bool,
     /// The client has sent a Logout, which is acknowledged after the responses to its earlier requests.
     is_logging_out: bool,
+}
+
+/// A new order or a cancel that was decoded into typed fields.
+struct UsualRequest<'a> {
+    symbol: &'a str,
+    fields: TypedFields,
+    window: Option<Window>,
+    /// The exchange's time.
+    now: Stamp,
+    received_at: Instant,
 }
 
 impl BinanceSession {
@@ -269,8 +281,8 @@ impl Session for BinanceSession {
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
-    ) -> Option<Fault> {
-        self.handle(core, message, Ok(()), received_at)
+    ) -> Result<Option<Fault>, Deferred> {
+        Ok(self.handle(core, message, Ok(()), received_at))
     }
 
     fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError, _: &[u8]) {
@@ -446,35 +458,57 @@ impl Active {
         let Some(request) = sbe_requests::decode(frame) else { return false };
         let mut messages = self.messages;
         let limit = Limits::of(self.client.role).messages;
-        let is_within_limit =
-            messages.add(limit, (received_at, core.state.now())) || !self.logon.is_limited;
+        let now = core.state.now();
+        let is_within_limit = messages.add(limit, (received_at, now)) || !self.logon.is_limited;
         if self.client.role != Role::OrderEntry
             || request.seq_num != self.expected_number
             || !is_within_limit
         {
             return false;
         }
-        let kind = match request.fields {
-            TypedFields::NewOrder(_) => RequestKind::NewOrder,
-            TypedFields::Cancel(_) => RequestKind::Cancel,
-        };
-        let typed = TypedRequest {
+        let is_cancel = matches!(request.fields, TypedFields::Cancel(_));
+        let kind = if is_cancel { RequestKind::Cancel } else { RequestKind::NewOrder };
+        let sent = request.sending_time;
+        let request = UsualRequest {
             symbol: request.symbol,
             fields: request.fields,
-            caller: self.logon.caller,
-            peer: self.client.peer,
-            timing: match self.window_ns {
-                Some(length_ns) => Timing::Window(Window { sent: request.sending_time, length_ns }),
-                None => Timing::Deadline(core.state.own_deadline()),
-            },
-            received_at: received_at.into_std(),
+            window: self.window_ns.map(|length_ns| Window { sent, length_ns }),
+            now,
+            received_at,
         };
         let pending =
-            PendingRequest::of_frame(kind, frame, self.logon.caller.account, &self.sender);
-        let Some(command) = typed.try_send(core, pending) else { return false };
+            || PendingRequest::of_frame(kind, frame, self.logon.caller.account, &self.sender);
+        if !self.try_send(core, request, pending) {
+            return false;
+        }
         self.messages = messages;
         self.expected_number = self.expected_number.wrapping_add(1);
         self.heartbeats.last_received = received_at;
+        true
+    }
+
+    /// Returns `false`, and changes nothing, if the request fails a check.
+    #[inline(always)]
+    fn try_send(
+        &self,
+        core: &mut OrderGuard<'_>,
+        UsualRequest { symbol, fields, window, now, received_at }: UsualRequest<'_>,
+        pending: impl FnOnce() -> PendingRequest,
+    ) -> bool {
+        let typed = TypedRequest {
+            symbol,
+            fields,
+            caller: self.logon.caller,
+            peer: self.client.peer,
+            timing: match window {
+                Some(window) => Timing::Window(window),
+                None => Timing::Deadline(core.state.own_deadline_at(now)),
+            },
+            numbers: None,
+            now,
+            received_at: received_at.into_std(),
+        };
+        let Some(command) = typed.try_send(core, pending) else { return false };
         if self.logon.wants_only_acks {
             self.await_command(core, command, None);
         }
@@ -502,6 +536,16 @@ impl Active {
         window: Option<Window>,
         received_at: Instant,
     ) -> Result<Option<Fault>, Reject> {
+        if let Some((symbol, fields)) = text_requests::decode(kind, body) {
+            let request =
+                UsualRequest { symbol, fields, window, now: core.state.now(), received_at };
+            let account = self.logon.caller.account;
+            if self.try_send(core, request, || {
+                PendingRequest::new(kind, message, account, &self.sender)
+            }) {
+                return Ok(None);
+            }
+        }
         let (method, params) = kind.translate(body)?;
         let (caller, peer) = (self.logon.caller, self.client.peer);
         let request = SessionRequest {

@@ -1,5 +1,7 @@
 //! The logged-on sessions of all accounts, and their handling of the core's notifications.
 
+use std::cell::OnceCell;
+
 use binance_api::endpoint::Caller;
 use binance_spot::reports::{ListStatus, Report, Reporter};
 use binance_spot::session_request::CommandErrors;
@@ -15,6 +17,7 @@ use super::responses::Response;
 use super::sbe_reports;
 use super::sender::Sender;
 use crate::Role;
+use crate::session::machine_time;
 
 /// A logged-on session, as the others and the events see it.
 #[derive(Debug)]
@@ -38,6 +41,8 @@ pub(super) struct Sessions {
     current: Option<AwaitedCommand>,
     /// An order that the current command has amended.
     amended: Option<OrderId>,
+    /// The SendingTime of the reports of the current batch of events. They are written together.
+    sending_time: OnceCell<Stamp>,
 }
 
 /// A command of a session that wants only acknowledgments, or a cancel-replace whose cancel may fail.
@@ -107,6 +112,7 @@ impl Sessions {
         for Entry { sender, .. } in entries.iter().filter(wants) {
             match report {
                 Report::Execution(execution) => sender.send_report(
+                    *self.sending_time.get_or_init(machine_time),
                     |fields| execution_report(fields, execution, symbol),
                     |out, is_mini| match is_mini {
                         true => sbe_reports::acknowledgment(out, execution, symbol),
@@ -200,6 +206,10 @@ impl ClientApi<OrderState> for Sessions {
         };
         reporter.apply(event, (command.sequence, stamp), &state.accounts, &state.market, publish);
         self.reporter = reporter;
+    }
+
+    fn batch_ended(&mut self, _: &OrderState) {
+        self.sending_time.take();
     }
 
     fn end_user_streams(&mut self, _: Stamp, reason: Close) {

@@ -139,11 +139,9 @@ impl TestClient {
     /// Sends the fields between BodyLength and CheckSum. A session reads neither of those two.
     pub fn send_fields(&mut self, venue: &mut Venue, fields: &str) {
         let bytes = format!("8=FIX.4.4|9=0|{fields}|10=000|").replace('|', "\x01");
-        self.session.handle_message(
-            &mut venue.gateway.orders(0),
-            &Message::parse(bytes.as_bytes()),
-            self.now,
-        );
+        let message = Message::parse(bytes.as_bytes());
+        let handled = self.session.handle_message(&mut venue.gateway.orders(0), &message, self.now);
+        handled.expect("Binance FIX defers no message");
         self.run_timer(venue);
     }
 

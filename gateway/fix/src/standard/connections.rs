@@ -1,11 +1,12 @@
 //! The standard FIX connections of one gateway, and their handling of the core's notifications.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use binance_api::endpoint::Caller;
-use fix_sessions::Store;
+use fix_sessions::{ConnectionId, Store};
 use gateway_core::Gateway;
-use gateway_core::state::{ClientApi, Views};
+use gateway_core::state::{ClientApi, OrderCore, Views};
 use gateway_core::wire::outbox::Close;
 use parking_lot::Mutex;
 use protocol::event::CommandBegan;
@@ -13,18 +14,29 @@ use protocol::fix_session::FIX_CONNECTION_IDS;
 use protocol::{AccountId, ApiKey, Event, Stamp};
 use rustc_hash::FxHashMap;
 
+use super::early_messages::EarlyMessages;
 use super::log_budget::LogBudget;
 use super::market_data_sender::MarketDataSender;
-use super::shared::Shared;
+use super::shared::ByAccount;
 use crate::Role;
 use crate::market_data::Service;
+
+/// Reports that an order thread has not sent wait for the end of their batch of events, unless there are this many.
+const UNSENT_MAX: usize = 256;
+/// They also wait only until they are this part of what a session keeps, so that none is dropped before it is sent.
+const KEPT_PER_UNSENT: usize = 100;
 
 /// The state that the standard sessions of a gateway share.
 #[derive(Clone)]
 pub(crate) struct StandardFix {
     pub(super) gateway: Arc<Gateway>,
+    /// The view thread locks it for each batch of events, so an order thread must not wait for it.
     pub(crate) connections: Arc<Mutex<Connections>>,
+    /// For each order thread.
+    pub(super) early_messages: Arc<[Arc<Mutex<EarlyMessages>>]>,
     pub(super) market_data: Service,
+    /// The number of ids that connections have taken.
+    ids_taken: Arc<AtomicU32>,
 }
 
 impl StandardFix {
@@ -35,13 +47,23 @@ impl StandardFix {
     ) -> StandardFix {
         let connections = gateway.views().register(Connections {
             store,
-            by_account: FxHashMap::default(),
+            trading: ByAccount::default(),
             market_data: FxHashMap::default(),
             budgets: FxHashMap::default(),
             changed: Vec::new(),
-            opened: 0,
         });
-        StandardFix { gateway: Arc::clone(gateway), connections, market_data }
+        let threads = gateway.order_threads.iter();
+        let early_messages =
+            threads.map(|thread| thread.lock().register(EarlyMessages::default())).collect();
+        let gateway = Arc::clone(gateway);
+        StandardFix { gateway, connections, early_messages, market_data, ids_taken: Arc::default() }
+    }
+
+    /// Returns the id of a new connection, for the envelopes of its commands.
+    pub(super) fn next_id(&self, core: &OrderCore) -> ConnectionId {
+        let count = self.ids_taken.fetch_add(1, Ordering::Relaxed).wrapping_add(1);
+        let offset = count % (FIX_CONNECTION_IDS.end - FIX_CONNECTION_IDS.start);
+        ConnectionId::new(core.link.origin(), FIX_CONNECTION_IDS.start + offset)
     }
 }
 
@@ -50,52 +72,28 @@ pub(crate) struct Connections {
     /// The sessions of all gateways. Status reports need the history, so the view thread updates it.
     pub(crate) store: Store,
 
-    /// Order entry and drop copy. No list is empty.
-    by_account: FxHashMap<AccountId, Vec<Arc<Shared>>>,
+    /// Order entry and drop copy.
+    pub(super) trading: ByAccount,
     /// Market data, by the gateway's number of the connection.
     pub(super) market_data: FxHashMap<u64, Arc<MarketDataSender>>,
     /// For each account: that of its read-only keys, and that of the others.
     pub(super) budgets: FxHashMap<(AccountId, bool), LogBudget>,
-    /// The accounts whose sessions have changed since the last `settle`.
+    /// The account of each change of a session whose messages may not be sent yet.
     changed: Vec<AccountId>,
-    opened: u32,
 }
 
 impl Connections {
-    /// Returns the id of a new connection, for the envelopes of its commands.
-    pub(super) fn next_id(&mut self) -> u32 {
-        self.opened = (self.opened + 1) % (FIX_CONNECTION_IDS.end - FIX_CONNECTION_IDS.start);
-        FIX_CONNECTION_IDS.start + self.opened
-    }
-
-    pub(super) fn add(&mut self, shared: &Arc<Shared>) {
-        self.by_account.entry(shared.admitted.caller.account).or_default().push(Arc::clone(shared));
-    }
-
-    pub(super) fn remove(&mut self, shared: &Arc<Shared>) {
-        let account = shared.admitted.caller.account;
-        let Some(connections) = self.by_account.get_mut(&account) else { return };
-        connections.retain(|it| !Arc::ptr_eq(it, shared));
-        if connections.is_empty() {
-            self.by_account.remove(&account);
-        }
-    }
-
-    pub(super) fn of_account(&self, account: AccountId) -> &[Arc<Shared>] {
-        self.by_account.get(&account).map_or(&[], Vec::as_slice)
-    }
-
     fn has_connections(&self) -> bool {
-        !self.by_account.is_empty() || !self.market_data.is_empty()
-    }
-
-    fn all(&self) -> impl Iterator<Item = &Arc<Shared>> {
-        self.by_account.values().flatten()
+        !self.trading.is_empty() || !self.market_data.is_empty()
     }
 
     // Not inlined, so that an exchange without sessions pays only for the caller's check.
     #[inline(never)]
     fn apply_to_sessions(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        // A reset or a takeover ends what the connections can send of their session.
+        if matches!(event, Event::FixSessionUpdated(_)) {
+            self.transmit_changed();
+        }
         self.store.apply(event, command, &views.accounts, &views.market);
         if !self.has_connections() {
             return;
@@ -105,10 +103,28 @@ impl Connections {
             Event::KeyAdded(added) => self.key_changed(&added.key, views),
             _ => {}
         }
-        for account in self.store.changed() {
-            if self.changed.last() != Some(&account) {
-                self.changed.push(account);
+        self.changed.extend(self.store.changed());
+        if let Event::FixSessionUpdated(updated) = event {
+            self.resume_numbering(updated.update.account, command);
+            self.transmit_changed();
+        }
+    }
+
+    /// Gives the order threads the next numbers of an account's sessions.
+    fn resume_numbering(&self, account: AccountId, command: &CommandBegan) {
+        for shared in self.trading.of(account) {
+            let mut state = shared.lock();
+            if let Some(session) = self.store.owned_by(account, state.connection.id) {
+                state.numbering.resume(command.sequence, session.next_outbound);
             }
+        }
+    }
+
+    fn transmit_changed(&mut self) {
+        self.changed.sort_unstable();
+        self.changed.dedup();
+        for account in self.changed.drain(..) {
+            self.trading.of(account).iter().for_each(|shared| shared.transmit(&self.store));
         }
     }
 
@@ -120,7 +136,7 @@ impl Connections {
                 && !key.is_some_and(|key| key.added == caller.since && role.admits(key))
         };
         for shared in
-            self.all().filter(|it| is_revoked(&it.admitted.caller, it.admitted.client.role))
+            self.trading.all().filter(|it| is_revoked(&it.admitted.caller, it.admitted.client.role))
         {
             let mut state = shared.lock();
             match state.connection.session().filter(|it| it.is_active()) {
@@ -142,7 +158,7 @@ const KEY_REVOKED: &str = "-2015 The API key is no longer valid.";
 impl ClientApi for Connections {
     #[inline]
     fn has_subscribers(&self) -> bool {
-        !self.by_account.is_empty()
+        !self.trading.is_empty()
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
@@ -152,14 +168,18 @@ impl ClientApi for Connections {
     }
 
     fn settle(&mut self, _: &Views) {
-        while let Some(account) = self.changed.pop() {
-            let connections = self.by_account.get(&account).into_iter().flatten();
-            connections.for_each(|it| it.transmit(&self.store));
+        let unsent = self.changed.len();
+        if unsent >= UNSENT_MAX || unsent * KEPT_PER_UNSENT >= self.store.kept_max() {
+            self.transmit_changed();
         }
     }
 
+    fn batch_ended(&mut self, _: &Views) {
+        self.transmit_changed();
+    }
+
     fn end_user_streams(&mut self, _: Stamp, reason: Close) {
-        self.all().for_each(|it| it.close(reason));
+        self.trading.all().for_each(|it| it.close(reason));
     }
 
     fn end_market_streams(&mut self, _: Stamp) {
@@ -168,14 +188,14 @@ impl ClientApi for Connections {
     }
 
     fn has_pending_responses(&self) -> bool {
-        self.all().any(|shared| {
+        self.trading.all().any(|shared| {
             let state = shared.lock();
-            state.has_backlog || state.has_updates || shared.outbox().pending_count() > 0
+            state.has_backlog || shared.has_pending_requests(&state)
         })
     }
 
     fn shut_down(&mut self, _: Stamp) {
-        self.all().for_each(|it| it.close(Close::ShuttingDown));
+        self.trading.all().for_each(|it| it.close(Close::ShuttingDown));
         self.market_data
             .values()
             .for_each(|it| it.log_out(Close::ShuttingDown.frame().1, Close::ShuttingDown));

@@ -62,7 +62,7 @@ pub(crate) fn log_on(
             _ => Outgoing::logout(&text),
         };
     let (response, now) = (Transmit::of(1, response), core.state.shared.system_time());
-    client.outbox.push_framed(true, None, |out| response.write(&comp_ids, now, out));
+    client.outbox.push_framed(true, None, |out| response.write(comp_ids.header(now), out));
     client.outbox.close(Close::LoggedOut);
     counts.sent.increment();
     counts.rejects.increment();

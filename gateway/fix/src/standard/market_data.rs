@@ -17,7 +17,7 @@ use super::connections::StandardFix;
 use super::market_data_sender::MarketDataSender;
 use super::shared::{Admitted, clocks};
 use crate::market_data::{self, Dialect};
-use crate::session::Session;
+use crate::session::{Deferred, Session};
 use crate::session_log;
 
 pub(super) struct MarketDataSession {
@@ -99,14 +99,14 @@ impl Session for MarketDataSession {
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
-    ) -> Option<Fault> {
+    ) -> Result<Option<Fault>, Deferred> {
         if std::mem::take(&mut self.awaits_own_logon) {
-            return None;
+            return Ok(None);
         }
         // Engines differ: they confirm such a reset with a Logon, start at 1 without one, or keep counting.
         if std::mem::take(&mut self.is_reset_unasked) {
             if message.msg_type() == msg_type::LOGON {
-                return None;
+                return Ok(None);
             }
             self.session.reset(sequence_number(message, tag::MSG_SEQ_NUM).unwrap_or(1));
         }
@@ -128,7 +128,7 @@ impl Session for MarketDataSession {
             Fault::Invalid
         });
         self.flush();
-        fault
+        Ok(fault)
     }
 
     fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError, skipped: &[u8]) {

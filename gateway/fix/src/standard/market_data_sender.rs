@@ -1,6 +1,6 @@
 //! Numbers and queues the messages of a standard market data session.
 
-use fix::Fields;
+use fix::{Fields, Header};
 use fix_sessions::{Outgoing, Transmit};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::Close;
@@ -27,7 +27,9 @@ impl MarketDataSender {
 
     pub(super) fn write(&self, message: &Transmit<'_>) {
         let Admitted { client, comp_ids, .. } = &self.admitted;
-        client.outbox.push_framed(true, None, |out| message.write(comp_ids, machine_time(), out));
+        client
+            .outbox
+            .push_framed(true, None, |out| message.write(comp_ids.header(machine_time()), out));
     }
 
     pub(super) fn log_out(&self, text: &str, reason: Close) {
@@ -39,7 +41,8 @@ impl MarketDataSender {
 impl market_data::Sender for MarketDataSender {
     fn send(&self, msg_type: &str, body: &dyn Fn(&mut Fields<'_>), wake_list: &mut WakeList) {
         let number = self.next_number();
-        let header = self.admitted.comp_ids.header(msg_type, *number, machine_time());
+        let header = self.admitted.comp_ids.header(machine_time());
+        let header = Header { msg_type, msg_seq_num: *number, ..header };
         self.admitted.client.outbox.publish_framed(wake_list, |out| header.write(out, body));
     }
 }

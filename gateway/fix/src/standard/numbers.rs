@@ -21,7 +21,7 @@ pub(super) fn check(
     let (stored, shared, own) =
         (connections.store.session(account, &name), &core.state.shared, core.link.origin());
     let here =
-        connections.of_account(account).iter().filter_map(|it| it.lock().connection.expects(&name));
+        connections.trading.of(account).iter().filter_map(|it| it.lock().connection.expects(&name));
     let is_down = |node: u8| {
         shared.host.cluster_state().is_some_and(|it| {
             !it.members.iter().any(|it| it.node == u32::from(node) && it.is_linked)

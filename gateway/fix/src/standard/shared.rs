@@ -1,21 +1,25 @@
-//! The state of one order entry or drop copy connection. Its task, the event log's reader and its pending requests
-//! all use it.
+//! The state of one order entry or drop copy connection. Its task, its pending requests and the view thread all use
+//! it.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use binance_api::endpoint::Caller;
 use fix::msg_type;
-use fix_sessions::{Clocks, CompIds, Connection, Store};
+use fix_sessions::{Clocks, CompIds, Connection, Store, Transmit};
 use gateway_core::state::OrderCore;
 use gateway_core::wire::outbox::{Close, Outbox};
-use protocol::Stamp;
+use parking_lot::{Mutex, MutexGuard};
+use protocol::{AccountId, Stamp};
+use rustc_hash::FxHashMap;
 use tokio::time::Instant;
 
+use super::numbering::Numbering;
+use super::open_orders::OpenOrders;
+use super::recent_requests::RecentRequests;
 use crate::metrics::Counts;
 use crate::session::{Client, machine_time};
 
-/// Messages are copied from the store until this many bytes wait in the send queue.
+/// When this many bytes wait in the send queue, further messages wait in the store.
 const QUEUED_BYTES_MAX: usize = 256 * 1024;
 
 /// A client whose Logon has passed the checks.
@@ -59,10 +63,54 @@ pub(super) struct State {
     pub(super) has_updates: bool,
     /// Messages of the store wait for room in the send queue.
     pub(super) has_backlog: bool,
-    /// The hash of the ClOrdID of each request in flight, the oldest first.
-    pub(super) in_flight: VecDeque<u64>,
-    /// A message waits for one of them.
+    /// The view thread has been asked to queue more messages.
+    pub(super) is_transmit_requested: bool,
+    pub(super) numbering: Numbering,
+    pub(super) recent: RecentRequests,
+    /// A message waits for an earlier request.
     pub(super) has_waiting_message: bool,
+    pub(super) open_orders: OpenOrders,
+}
+
+impl State {
+    /// Whether the messages of all events that the order thread has read are queued.
+    #[inline]
+    pub(super) fn has_sent_all(&self) -> bool {
+        self.numbering.next().is_some_and(|number| self.connection.is_next(number))
+    }
+}
+
+/// Connections by their account.
+#[derive(Debug, Default)]
+pub(super) struct ByAccount(FxHashMap<AccountId, Vec<Arc<Shared>>>);
+
+impl ByAccount {
+    pub(super) fn add(&mut self, shared: &Arc<Shared>) {
+        self.0.entry(shared.admitted.caller.account).or_default().push(Arc::clone(shared));
+    }
+
+    pub(super) fn remove(&mut self, shared: &Arc<Shared>) {
+        let account = shared.admitted.caller.account;
+        let Some(connections) = self.0.get_mut(&account) else { return };
+        connections.retain(|other| !Arc::ptr_eq(other, shared));
+        if connections.is_empty() {
+            self.0.remove(&account);
+        }
+    }
+
+    #[inline]
+    pub(super) fn of(&self, account: AccountId) -> &[Arc<Shared>] {
+        self.0.get(&account).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &Arc<Shared>> {
+        self.0.values().flatten()
+    }
+
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
 }
 
 impl Shared {
@@ -71,15 +119,18 @@ impl Shared {
             connection,
             has_updates: false,
             has_backlog: false,
-            in_flight: VecDeque::new(),
+            is_transmit_requested: false,
+            numbering: Numbering::default(),
+            recent: RecentRequests::default(),
             has_waiting_message: false,
+            open_orders: OpenOrders::default(),
         });
         Arc::new(Shared { admitted, state })
     }
 
     #[inline]
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     #[inline]
@@ -87,28 +138,58 @@ impl Shared {
         &self.admitted.client.outbox
     }
 
-    /// Queues the messages that are due, as far as there is room.
+    /// Whether a request or an update of the connection has no response yet.
+    pub(super) fn has_pending_requests(&self, state: &State) -> bool {
+        state.has_updates || self.outbox().pending_count() > 0
+    }
+
+    /// Counts a message that the store will get, and queues it if all earlier ones are sent and there is room.
+    #[inline]
+    pub(super) fn send_early(
+        &self,
+        state: &mut State,
+        message: (&str, &[u8]),
+        is_urgent: bool,
+        (now, sending_time): (std::time::Instant, Stamp),
+    ) {
+        if let Some(number) = state.numbering.take()
+            && self.outbox().waiting_bytes() < QUEUED_BYTES_MAX
+            && let Some(message) = state.connection.transmit_early(number, message, now)
+        {
+            let header = self.admitted.comp_ids.header(sending_time);
+            self.outbox().push_framed(is_urgent, None, |out| message.write(header, out));
+            self.count_sent(&message);
+        }
+    }
+
+    #[inline]
+    fn count_sent(&self, message: &Transmit<'_>) {
+        self.admitted.counts.sent.increment();
+        if matches!(message.msg_type, msg_type::REJECT | msg_type::BUSINESS_MESSAGE_REJECT) {
+            self.admitted.counts.rejects.increment();
+        }
+    }
+
+    /// Queues the stored messages that are due, as far as there is room.
     pub(super) fn transmit(&self, store: &Store) {
-        let (mut state, Admitted { comp_ids, counts, .. }) = (self.lock(), &self.admitted);
-        let (now, mut queued) = (machine_time(), self.outbox().waiting_bytes());
-        if queued < QUEUED_BYTES_MAX {
+        let mut state = self.lock();
+        let room = QUEUED_BYTES_MAX.saturating_sub(self.outbox().waiting_bytes());
+        let mut messages = Vec::new();
+        if room > 0 {
+            let header = self.admitted.comp_ids.header(machine_time());
             state.connection.transmit(store, std::time::Instant::now(), |message| {
-                self.outbox().push_framed(true, None, |out| {
-                    let before = out.len();
-                    message.write(comp_ids, now, out);
-                    queued += out.len() - before;
-                });
-                counts.sent.increment();
-                if matches!(message.msg_type, msg_type::REJECT | msg_type::BUSINESS_MESSAGE_REJECT)
-                {
-                    counts.rejects.increment();
-                }
-                queued < QUEUED_BYTES_MAX
+                message.write(header, &mut messages);
+                self.count_sent(message);
+                messages.len() < room
             });
         }
-        let has_backlog = queued >= QUEUED_BYTES_MAX;
-        if has_backlog && !state.has_backlog {
-            self.outbox().interrupt();
+        if !messages.is_empty() {
+            self.outbox().push_framed(true, None, |out| out.extend_from_slice(&messages));
+        }
+        let has_backlog = messages.len() >= room;
+        let wants_reset = state.connection.session().is_some_and(|session| session.wants_reset());
+        if has_backlog && !state.has_backlog || wants_reset && state.has_sent_all() {
+            self.request_updates(&mut state);
         }
         state.has_backlog = has_backlog;
         if state.connection.is_closed() {

@@ -1,57 +1,64 @@
 //! A standard session on the order entry or the drop copy port. Everything that it sends goes through the log.
+//!
+//! It runs on its order thread, and moves to the view thread for a request that needs the views.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use fix::Message;
 use fix::frame::FrameError;
-use fix_sessions::{Connection, ConnectionId, Logon, Update};
+use fix::{Message, msg_type, tag};
+use fix_sessions::{Connection, ConnectionId, Logon, Update, id_hash};
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::disconnect::DisconnectProtection;
-use gateway_core::state::stale::RequestFaults;
 use gateway_core::state::{CommandSender, ExecutedCommand, Failure, OrderState, PendingRequest};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, PendingResponse};
 use gateway_core::wire::threads::Thread;
-use parking_lot::Mutex;
 use protocol::command::key_permission;
 use protocol::fix_session::{FixSessionAction, UpdateFixSession};
 use protocol::rules::RULES_FIX;
-use protocol::{Envelope, Event};
+use protocol::{Envelope, Event, Sequence};
 use tokio::time::Instant;
 
 use super::connections::{Connections, StandardFix};
 use super::log_budget::{FULL_DISK_COST, LogBudget};
 use super::orders::Context;
-use super::shared::{Admitted, Shared, clocks};
-use super::{numbers, orders};
-use crate::session::Session;
+use super::pending_order::Requester;
+use super::recent_requests::IdHashes;
+use super::shared::{Admitted, Shared, State, clocks};
+use super::{numbers, orders, usual_orders};
+use crate::session::{Deferred, Session};
 use crate::{Role, session_log};
 
 /// With this many commands in flight, a connection reads no further message.
 const IN_FLIGHT_MAX: usize = 1_024;
 /// How often a waiting message checks the requests of other connections.
 const RETRY_INTERVAL: Duration = Duration::from_millis(2);
-
-/// A message that waits for an earlier request.
-struct WaitingMessage {
-    bytes: Vec<u8>,
-    received_at: Instant,
-    faults: RequestFaults,
-}
+/// A connection returns to its order thread after this many usual requests in a row. A move costs about as much as
+/// a few orders, so a client that often needs the views stays with them.
+const USUAL_REQUESTS_TO_RETURN: u32 = 32;
 
 pub(super) struct TradingSession {
     api: StandardFix,
-    shared: Arc<Shared>,
+    requester: Arc<Requester>,
     /// The Logon, which has been handled, is still to be passed in.
     awaits_own_logon: bool,
     protection: DisconnectProtection,
     /// A time in the past, for a timeout that is due at once.
     opened: Instant,
-    waiting: Option<WaitingMessage>,
+    /// The usual requests after which it leaves the view thread; 0 on its order thread.
+    requests_until_return: u32,
+    /// No message is read until then, or until a request ends: the next one waits for an earlier request.
+    waits_until: Option<Instant>,
     /// No message is read until then.
     paused_until: Option<Instant>,
     budget: LogBudget,
+}
+
+/// The reason why a request was put back.
+enum Obstacle {
+    EarlierRequest,
+    NeedsViews,
 }
 
 impl TradingSession {
@@ -80,7 +87,7 @@ impl TradingSession {
                 .into());
         }
         let starts_anew = numbers::check(core, &connections, (caller.account, name), logon)?;
-        let id = ConnectionId::new(core.link.origin(), connections.next_id());
+        let id = api.next_id(core);
         let (connection, update) = Connection::log_on(
             (id, caller.account, name),
             comp_ids,
@@ -92,95 +99,145 @@ impl TradingSession {
         // The Logon, and the end of the connection.
         budget.charge(if may_trade { 0 } else { 2 }, Instant::now());
         let shared = Shared::new(admitted, connection);
-        if !send_update(api, core, &shared, id, update) {
+        let requester = Arc::new(Requester { shared, connections: Arc::clone(&api.connections) });
+        if !send_update(core, &requester, id, update) {
             return Err("-1008 This node has no leader, or is overloaded. Connect again, or to another node.".into());
         }
-        api.connections.lock().add(&shared);
+        api.connections.lock().trading.add(&requester.shared);
+        api.early_messages[core.index].lock().connections.add(&requester.shared);
         let mut protection = DisconnectProtection::default();
         protection.logged_on(caller.account, Some(logon.cancels_on_disconnect && !is_drop_copy));
         Ok(TradingSession {
             api: api.clone(),
-            shared,
+            requester,
             awaits_own_logon: true,
             protection,
             opened: Instant::now(),
-            waiting: None,
+            requests_until_return: 0,
+            waits_until: None,
             paused_until: None,
             budget,
         })
     }
 
-    /// Runs a message, unless it has to wait for an earlier request.
-    fn run(
+    #[inline]
+    fn shared(&self) -> &Arc<Shared> {
+        &self.requester.shared
+    }
+
+    /// Runs a session message or a usual request. Any other request is put back.
+    #[inline]
+    fn run_without_views(
         &mut self,
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
-    ) -> Option<Fault> {
-        let (view_core, connections) = (self.api.gateway.views(), self.api.connections.lock());
-        let must_wait =
-            message.error.is_none() && orders::must_wait(message, &self.shared, &connections);
-        let (views, mut state) = (&view_core.views, self.shared.lock());
-        state.has_waiting_message = must_wait;
-        if must_wait {
-            let bytes = message
-                .fields
-                .iter()
-                .flat_map(|it| {
-                    [it.tag.to_string().as_bytes(), b"=", it.value, &[fix::SOH]].concat()
-                })
-                .collect();
-            self.waiting =
-                Some(WaitingMessage { bytes, received_at, faults: core.request_faults.clone() });
-            self.paused_until = Some(Instant::now() + RETRY_INTERVAL);
-            return None;
-        }
+    ) -> Result<Option<Fault>, Obstacle> {
+        let shared = &self.requester.shared;
+        let mut state = shared.lock();
         let Some(request) = state.connection.handle_message(message, clocks(core, received_at))
         else {
-            return message.error.as_ref().map(|_| Fault::Invalid);
+            drop(state);
+            self.flush(core, true);
+            return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
-        let orders =
-            connections.store.orders(state.connection.account, &views.accounts, &views.market);
-        let context =
-            Context { shared: &self.shared, connections: &self.api.connections, views, orders };
-        orders::run(core, &context, &mut state, message, request, received_at)
+        let ids = ids_of(message);
+        let obstacle = if state.recent.is_in_flight(ids) {
+            state.has_waiting_message = true;
+            Obstacle::EarlierRequest
+        } else if shared.admitted.client.role == Role::OrderEntry
+            && !may_be_repeated(message)
+            && let [Some(id), _] = ids
+            && usual_orders::try_send(core, &self.requester, &mut state, &request, id, received_at)
+                .is_some()
+        {
+            self.requests_until_return = self.requests_until_return.saturating_sub(1);
+            return Ok(None);
+        } else {
+            Obstacle::NeedsViews
+        };
+        if let Some(session) = state.connection.session() {
+            session.put_back_request();
+        }
+        Err(obstacle)
+    }
+
+    /// Runs any request. It must be called on the view thread.
+    fn run_with_views(
+        &mut self,
+        core: &mut OrderGuard<'_>,
+        message: &Message<'_>,
+        received_at: Instant,
+    ) -> Result<Option<Fault>, Obstacle> {
+        let mut view_core = self.api.gateway.views();
+        // The order thread may have read on since this slice began. If the log cannot be read, the gateway stops.
+        let _ = view_core.catch_up();
+        let connections = self.api.connections.lock();
+        if must_wait_for_views(message, self.shared(), &connections, view_core.complete_sequence())
+        {
+            self.shared().lock().has_waiting_message = true;
+            return Err(Obstacle::EarlierRequest);
+        }
+        let mut state = self.shared().lock();
+        let request = state.connection.handle_message(message, clocks(core, received_at));
+        let fault = request.and_then(|request| {
+            let views = &view_core.views;
+            let account = state.connection.account;
+            let orders = connections.store.orders(account, &views.accounts, &views.market);
+            let context = Context { requester: &self.requester, views, orders };
+            orders::run(core, &context, &mut state, message, request, received_at)
+        });
+        drop((state, connections, view_core));
+        self.flush(core, true);
+        Ok(fault)
     }
 
     /// Sends the session's updates to the log, and starts a resend or a reset that was requested. `is_response`:
     /// a message of the client has caused them.
     fn flush(&mut self, core: &mut OrderGuard<'_>, is_response: bool) {
-        let (mut connections, mut state) = (self.api.connections.lock(), self.shared.lock());
+        let mut state = self.shared().lock();
         state.has_updates = false;
         let mut commands = 0;
         while let Some(update) = state.connection.poll_update().or_else(|| {
             // A reset discards the messages that are not sent yet.
-            let is_due = !state.has_backlog && state.connection.session()?.wants_reset();
-            state.connection.reset(
-                is_due.then(|| ConnectionId::new(core.link.origin(), connections.next_id()))?,
-            )
+            let is_due = state.has_sent_all() && state.connection.session()?.wants_reset();
+            state.connection.reset(is_due.then(|| self.api.next_id(core))?)
         }) {
             commands += 1;
-            if !send_update(&self.api, core, &self.shared, state.connection.id, update) {
+            if !send_update(core, &self.requester, state.connection.id, update) {
                 state.connection.close();
                 state.connection.end_reason = Some("the log takes no commands now".into());
             }
         }
-        let needs_transmit = state.connection.is_resending() || state.connection.is_closed();
-        drop(state);
-        if needs_transmit {
-            self.shared.transmit(&connections.store);
+        if state.connection.is_closed() {
+            self.shared().outbox().close(Close::LoggedOut);
+        } else if state.connection.is_resending() && !state.has_backlog {
+            self.request_transmit(core, &mut state);
         }
-        drop(connections);
+        drop(state);
         if commands > 0 {
             self.charge(core, commands, is_response);
         }
+    }
+
+    /// Has the view thread queue the stored messages that are due.
+    fn request_transmit(&self, core: &OrderGuard<'_>, state: &mut State) {
+        if std::mem::replace(&mut state.is_transmit_requested, true) {
+            return;
+        }
+        let requester = Arc::clone(&self.requester);
+        core.query(Box::new(move |_| {
+            let Requester { shared, connections } = &*requester;
+            shared.lock().is_transmit_requested = false;
+            shared.transmit(&connections.lock().store);
+        }));
     }
 
     /// Slows down a read-only key, and on a full disk a client whose requests use the space that is kept for cancels.
     fn charge(&mut self, core: &OrderGuard<'_>, commands: u32, is_response: bool) {
         let cost = match is_response && core.state.shared.host.node.is_disk_low() {
             true => FULL_DISK_COST,
-            false if self.shared.admitted.may(core, key_permission::TRADE) => return,
+            false if self.shared().admitted.may(core, key_permission::TRADE) => return,
             false => 1,
         };
         self.paused_until =
@@ -188,11 +245,48 @@ impl TradingSession {
     }
 }
 
+/// Returns the hashes of ClOrdID and OrigClOrdID.
+#[inline]
+fn ids_of(message: &Message<'_>) -> IdHashes {
+    [tag::CL_ORD_ID, tag::ORIG_CL_ORD_ID].map(|tag| message.get(tag).map(id_hash))
+}
+
+fn is_resend(message: &Message<'_>) -> bool {
+    message.get(tag::POSS_RESEND) == Some(b"Y")
+}
+
+/// Whether the client says that it has sent this request before.
+#[inline]
+fn may_be_repeated(message: &Message<'_>) -> bool {
+    message.fields.iter().any(|field| {
+        matches!(field.tag, tag::POSS_RESEND | tag::POSS_DUP_FLAG) && field.value == b"Y"
+    })
+}
+
+/// Whether the checks of a request depend on one that the views do not have yet. They have the commands up to `applied`.
+fn must_wait_for_views(
+    message: &Message<'_>,
+    own: &Shared,
+    connections: &Connections,
+    applied: Sequence,
+) -> bool {
+    if message.msg_type() == msg_type::ORDER_MASS_CANCEL_REQUEST
+        && (message.get(tag::SIDE).is_some() || is_resend(message))
+    {
+        let state = own.lock();
+        return own.has_pending_requests(&state) || state.recent.last_command > applied;
+    }
+    let ids = ids_of(message);
+    let has_it = |shared: &Shared| shared.lock().recent.is_after(ids, applied);
+    // A request may be sent again on another connection.
+    let of_account = connections.trading.of(own.admitted.caller.account);
+    has_it(own) || is_resend(message) && of_account.iter().any(|other| has_it(other))
+}
+
 /// Returns `false` if the update could not be sent.
 fn send_update(
-    api: &StandardFix,
     core: &mut OrderGuard<'_>,
-    shared: &Arc<Shared>,
+    requester: &Arc<Requester>,
     id: ConnectionId,
     (received, update): Update,
 ) -> bool {
@@ -201,22 +295,20 @@ fn send_update(
     // It needs no deadline, because the engine rejects it once another connection has the session.
     let command = UpdateFixSession { envelope: Envelope::INTERNAL, update }.into();
     let pending = PendingUpdate {
-        connections: Arc::clone(&api.connections),
-        shared: Arc::clone(shared),
+        requester: Arc::clone(requester),
         is_logon: matches!(
             update.action,
             FixSessionAction::Logon | FixSessionAction::LogonWithReset
         ),
-        _counted: PendingResponse::of(shared.outbox()),
+        counted: PendingResponse::of(requester.shared.outbox()),
     };
     core.send(command, sender, Box::new(pending)).is_ok()
 }
 
 struct PendingUpdate {
-    connections: Arc<Mutex<Connections>>,
-    shared: Arc<Shared>,
+    requester: Arc<Requester>,
     is_logon: bool,
-    _counted: PendingResponse,
+    counted: PendingResponse,
 }
 
 impl PendingRequest for PendingUpdate {
@@ -225,29 +317,34 @@ impl PendingRequest for PendingUpdate {
         state.view_queue.push(
             executed.position,
             Box::new(move |_| {
-                self.shared.transmit(&self.connections.lock().store);
-                let mut state = self.shared.lock();
+                let PendingUpdate { requester, is_logon, counted } = *self;
+                let Requester { shared, connections } = &*requester;
+                shared.transmit(&connections.lock().store);
+                let mut state = shared.lock();
                 let connection = &mut state.connection;
-                if is_rejected || self.is_logon && connection.session().is_none() {
-                    connection.is_rejected |= self.is_logon && !connection.is_closed();
+                if is_rejected || is_logon && connection.session().is_none() {
+                    connection.is_rejected |= is_logon && !connection.is_closed();
                     connection.close();
                     connection
                         .end_reason
                         .get_or_insert_with(|| "the engine has rejected its command".into());
-                    self.shared.outbox().close(Close::LoggedOut);
+                    shared.outbox().close(Close::LoggedOut);
                 }
+                // The connection may have stopped reading because of its pending commands.
+                drop(counted);
+                shared.outbox().interrupt();
             }),
         );
     }
 
     fn fail(self: Box<Self>, _: Failure) {
-        self.shared.close(Close::CutOff);
+        self.requester.shared.close(Close::CutOff);
     }
 }
 
 impl Session for TradingSession {
     fn thread(&self) -> Thread {
-        Thread::Views
+        if self.requests_until_return > 0 { Thread::Views } else { Thread::Orders }
     }
 
     fn cancels_on_disconnect(&self) -> bool {
@@ -259,17 +356,26 @@ impl Session for TradingSession {
         core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
-    ) -> Option<Fault> {
+    ) -> Result<Option<Fault>, Deferred> {
         if std::mem::take(&mut self.awaits_own_logon) {
-            return None;
+            return Ok(None);
         }
-        let fault = self.run(core, message, received_at);
-        self.flush(core, true);
-        fault
+        let mut handled = self.run_without_views(core, message, received_at);
+        if let Err(Obstacle::NeedsViews) = handled {
+            let is_on_view_thread = self.thread() == Thread::Views;
+            self.requests_until_return = USUAL_REQUESTS_TO_RETURN;
+            if is_on_view_thread {
+                handled = self.run_with_views(core, message, received_at);
+            }
+        }
+        if let Err(Obstacle::EarlierRequest) = handled {
+            self.waits_until = Some(Instant::now() + RETRY_INTERVAL);
+        }
+        handled.map_err(|_| Deferred)
     }
 
     fn handle_garbled(&mut self, core: &mut OrderGuard<'_>, error: FrameError, skipped: &[u8]) {
-        self.shared
+        self.shared()
             .lock()
             .connection
             .session()
@@ -279,56 +385,61 @@ impl Session for TradingSession {
     }
 
     fn next_timeout(&self) -> Option<Instant> {
-        let mut state = self.shared.lock();
+        let mut state = self.shared().lock();
         let timer =
             state.connection.session().and_then(|it| it.next_timeout()).map(Instant::from_std);
-        [state.has_updates.then_some(self.opened), timer, self.paused_until]
+        [state.has_updates.then_some(self.opened), timer, self.waits_until, self.paused_until]
             .into_iter()
             .flatten()
             .min()
     }
 
     fn handle_timer(&mut self, core: &mut OrderGuard<'_>, now: Instant) {
-        self.paused_until.take_if(|it| *it <= now || self.waiting.is_some());
-        if let Some(session) = self.shared.lock().connection.session() {
+        self.paused_until.take_if(|until| *until <= now);
+        self.waits_until = None;
+        let mut state = self.shared().lock();
+        state.has_waiting_message = false;
+        if let Some(session) = state.connection.session() {
             session.handle_timer(now.into_std());
         }
+        drop(state);
         self.flush(core, false);
-        if let Some(WaitingMessage { bytes, received_at, faults }) = self.waiting.take() {
-            core.request_faults = faults;
-            self.handle_message(core, &Message::parse(&bytes), received_at);
-            core.request_faults = RequestFaults::default();
-        }
     }
 
     fn is_reading(&self) -> bool {
-        self.paused_until.is_none()
-            && self.shared.lock().connection.session().is_some_and(|it| it.is_active())
-            && self.shared.outbox().pending_count() < IN_FLIGHT_MAX
+        self.waits_until.is_none()
+            && self.paused_until.is_none()
+            && self.shared().lock().connection.session().is_some_and(|session| session.is_active())
+            && self.shared().outbox().pending_count() < IN_FLIGHT_MAX
     }
 
     fn begin_logout(&mut self, core: &mut OrderGuard<'_>, reason: Close) -> bool {
-        let is_logged_on =
-            self.shared.lock().connection.session().map(|it| it.logout(reason.frame().1)).is_some();
+        let is_logged_on = self
+            .shared()
+            .lock()
+            .connection
+            .session()
+            .map(|it| it.logout(reason.frame().1))
+            .is_some();
         self.flush(core, true);
         is_logged_on
     }
 
     fn has_more_to_send(&self) -> bool {
-        self.shared.lock().has_backlog
+        let state = self.shared().lock();
+        state.has_backlog && !state.is_transmit_requested
     }
 
     fn handle_written(&mut self, core: &mut OrderGuard<'_>) {
-        self.shared.transmit(&self.api.connections.lock().store);
-        self.flush(core, false);
+        self.request_transmit(core, &mut self.shared().lock());
     }
 
     fn closed(&mut self, core: &mut OrderGuard<'_>, reason: Option<Close>) {
-        self.api.connections.lock().remove(&self.shared);
-        let mut state = self.shared.lock();
+        let shared = &self.requester.shared;
+        self.api.early_messages[core.index].lock().connections.remove(shared);
+        let mut state = shared.lock();
         state.connection.close();
-        let (Admitted { client, comp_ids, .. }, connection) =
-            (&self.shared.admitted, &state.connection);
+        let (Admitted { client, comp_ids, .. }, connection) = (&shared.admitted, &state.connection);
         let log =
             if connection.is_rejected { session_log::logon_failed } else { session_log::ended };
         log(
@@ -338,16 +449,14 @@ impl Session for TradingSession {
         );
         // The client has logged on again, and the orders may be those of the new connection.
         if !state.connection.is_replaced() {
-            send_update(
-                &self.api,
-                core,
-                &self.shared,
-                state.connection.id,
-                state.connection.last_update(),
-            );
+            send_update(core, &self.requester, connection.id, connection.last_update());
             if !connection.is_rejected {
                 core.cancel_on_disconnect(&mut self.protection);
             }
         }
+        let requester = Arc::clone(&self.requester);
+        core.query(Box::new(move |_| {
+            requester.connections.lock().trading.remove(&requester.shared)
+        }));
     }
 }

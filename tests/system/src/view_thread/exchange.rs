@@ -1,6 +1,6 @@
 //! A gateway with all its threads in this process, over an engine without a log on disk.
 
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
 use std::thread::{self, JoinHandle};
@@ -13,7 +13,7 @@ use gateway_core::state::ViewCore;
 use gateway_core::state::link::EventCallback;
 use gateway_core::testing::{NOW, host, shared};
 use gateway_core::{EventLink, EventLogError, Gateway, Link, Options, RingFull, Views, WakeSignal};
-use gateway_fix::SessionStore;
+use gateway_fix::{Role, SessionStore};
 use parking_lot::Mutex;
 use protocol::command::{AddKey, key_permission};
 use protocol::{Bytes, Command, Envelope, Event, KeyKind, Origin, Sequenced, Text};
@@ -102,13 +102,21 @@ impl Link for NodeLink {
 pub(super) struct Exchange {
     pub(super) node: Arc<Mutex<Node>>,
     pub(super) gateway: Arc<Gateway>,
-    pub(super) address: std::net::SocketAddr,
+    pub(super) address: SocketAddr,
+    pub(super) fix_address: SocketAddr,
     stop: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
 }
 
 pub(super) fn credentials() -> Credentials {
     Credentials::new("key", "secret")
+}
+
+fn listen() -> (TcpListener, SocketAddr) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let address = listener.local_addr().unwrap();
+    (listener, address)
 }
 
 impl Exchange {
@@ -143,14 +151,13 @@ impl Exchange {
         let links = link.signals.iter().map(|it| (Box::new(link.clone()) as _, Arc::clone(it)));
         let (stop, stopping) = watch::channel(false);
         let gateway = Arc::new(Gateway::new(views, links.collect(), stopping));
-        let apis = Apis::register(Arc::clone(&gateway), SessionStore::new(1)).unwrap();
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        listener.set_nonblocking(true).unwrap();
-        let address = listener.local_addr().unwrap();
-        let thread = thread::spawn(move || {
-            run(&apis, None, listener, Vec::new(), Vec::new(), None).unwrap()
-        });
-        Exchange { node: link.node, gateway, address, stop, thread: Some(thread) }
+        let apis = Apis::register(Arc::clone(&gateway), SessionStore::new(100_000)).unwrap();
+        let (listener, address) = listen();
+        let (fix_listener, fix_address) = listen();
+        let fix_ports = vec![(Role::OrderEntry, fix_listener)];
+        let thread =
+            thread::spawn(move || run(&apis, None, listener, Vec::new(), fix_ports, None).unwrap());
+        Exchange { node: link.node, gateway, address, fix_address, stop, thread: Some(thread) }
     }
 
     /// Opens a session of alice on each order thread, which get connections in turn.

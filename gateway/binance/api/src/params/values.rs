@@ -76,7 +76,7 @@ pub(super) fn parse_boolean(name: &str, text: &str) -> Result<bool, ApiError> {
 }
 
 /// Parses a decimal into units of 10^-8, at most 2^63 − 1.
-pub(super) fn parse_units(name: &str, text: &str) -> Result<u64, ApiError> {
+pub fn parse_units(name: &str, text: &str) -> Result<u64, ApiError> {
     match short_units(text).map_or_else(|| parse_decimal(text), |units| Ok(units.into())) {
         Ok(units) if units <= i64::MAX as u128 => Ok(units as u64),
         Ok(_) | Err(DecimalError::TooLarge) => Err(ApiError::overflow(name)),

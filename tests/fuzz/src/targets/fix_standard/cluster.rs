@@ -225,7 +225,7 @@ impl Cluster {
         let (comp_ids, to_client) = (connection.comp_ids, &mut self.sockets[socket].to_client);
         connection.transmit(&self.nodes[node].store, self.instant, |transmit| {
             let mut bytes = Vec::new();
-            transmit.write(&comp_ids, self.now, &mut bytes);
+            transmit.write(comp_ids.header(self.now), &mut bytes);
             to_client.push_back(bytes);
             true
         });
@@ -352,8 +352,9 @@ fn command_of(kind: RequestKind<'_>) -> Result<Command, Rejection> {
     let quantity =
         |all| Quantity::parse(&get(all, "quantity").unwrap_or_default()).map_err(|_| invalid());
     let order = |all| OrderId(get(all, "orderId").and_then(|it| it.parse().ok()).unwrap_or(0));
+    let all = &kind.parameters();
     Ok(match &kind {
-        RequestKind::New(all) => {
+        RequestKind::New(_) => {
             let request = OrderRequest {
                 account,
                 instrument,
@@ -365,7 +366,7 @@ fn command_of(kind: RequestKind<'_>) -> Result<Command, Rejection> {
             };
             NewOrder { envelope, request, dry_run: false }.into()
         }
-        RequestKind::Cancel(all) => CancelNamedOrder {
+        RequestKind::Cancel(_) => CancelNamedOrder {
             envelope,
             account,
             instrument,
@@ -375,7 +376,7 @@ fn command_of(kind: RequestKind<'_>) -> Result<Command, Rejection> {
             restrictions: CancelRestrictions::None,
         }
         .into(),
-        RequestKind::Modify(all, _) => ModifyOrder {
+        RequestKind::Modify(_) => ModifyOrder {
             envelope,
             account,
             instrument,
