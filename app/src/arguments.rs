@@ -514,6 +514,12 @@ pub struct BenchFollower {
     /// Duration of the load
     #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(5..=3_600))]
     pub seconds: u64,
+    /// Send the orders over the WebSocket API, or over standard FIX
+    #[arg(long, default_value = "websocket", value_parser = ["websocket", "fix"])]
+    pub via: String,
+    /// Clients that read the trades and the depth of all symbols
+    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u8).range(..=64))]
+    pub subscribers: u8,
     /// Override a setting of the exchange
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,

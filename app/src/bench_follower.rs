@@ -1,4 +1,4 @@
-//! `outcry bench follower`: how late a process reads the events of a private stock exchange under load.
+//! `outcry bench follower`: a private stock exchange under load, and how late its clients and a reader of its events are served.
 
 use std::io::Write;
 use std::path::Path;
@@ -9,16 +9,21 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::Signals;
+use cli_support::progress::Progress;
 use colo::{EventFollower, Followed};
 use drill::Venue;
-use load::{Latencies, LoadOptions, Percentiles, PercentilesHeading};
+use load::fix_client::FixKey;
+use load::{
+    FixOptions, Latencies, LoadOptions, LoadReport, PausedTime, Percentiles, PercentilesHeading,
+    Subscriber,
+};
 use protocol::Record;
-use protocol::event::CommandAnswered;
+use protocol::event::{CommandAnswered, Trade};
 use sdk::{Process, this_program};
 
 use crate::arguments::BenchFollower;
 use crate::discovery::EXCHANGE_ENV;
-use crate::load::RACE;
+use crate::load::{RACE, fix_address};
 
 const CONNECTIONS: usize = 8;
 
@@ -35,44 +40,113 @@ pub fn run(args: &BenchFollower, signals: &Signals, out: &mut dyn Write) -> Resu
     let (symbols, assets) = venue.all_symbols()?;
     let accounts =
         (1..=CONNECTIONS).map(|number| venue.account(&format!("load-{number}"), &assets));
-    let options = LoadOptions {
+    let accounts: Vec<_> = accounts.collect::<Result<_>>()?;
+    let subscribers = (0..args.subscribers).map(|_| Subscriber::open(&venue.ws, &symbols));
+    let subscribers = subscribers.collect::<Result<_, _>>()?;
+    let mut options = LoadOptions {
         rate: args.rate,
         connections: CONNECTIONS,
         duration: Duration::from_secs(args.seconds),
-        ..LoadOptions::new(venue.ws.clone(), accounts.collect::<Result<_>>()?, symbols)
+        watches_pauses: true,
+        ..LoadOptions::new(venue.ws.clone(), accounts.clone(), symbols)
     };
+    if args.via == "fix" {
+        let keys = accounts.into_iter().map(FixKey::Hmac).collect();
+        options.fix = Some(FixOptions { address: fix_address(&venue, false)?, keys });
+    }
 
-    let follower = EventFollower::open(&data, None)?;
-    let is_over = AtomicBool::new(false);
-    let (report, delays) = thread::scope(|scope| {
-        let delays = scope.spawn(|| measure_delays(follower, &is_over));
-        let report = load::run(options, |_| {}, &signals.stop);
+    let measured = measure(options, EventFollower::open(&data, None)?, subscribers, signals)?;
+    measured.check(args.rate)?;
+    measured.print(out)
+}
+
+struct Measured {
+    load: LoadReport,
+    follower: FollowerCounts,
+    /// The delays of the trades, for each subscriber.
+    subscribers: Vec<Latencies>,
+}
+
+struct FollowerCounts {
+    /// The times from the stamp of each command until the follower has the end of its response.
+    delays: Percentiles,
+    trades: u64,
+}
+
+fn measure(
+    options: LoadOptions,
+    follower: EventFollower,
+    subscribers: Vec<Subscriber>,
+    signals: &Signals,
+) -> Result<Measured> {
+    let is_over = &AtomicBool::new(false);
+    let due = options.rate * (options.warm_up + options.duration).as_secs();
+    thread::scope(|scope| {
+        let follower = scope.spawn(|| follow(follower, is_over));
+        let listen = |subscriber: Subscriber| scope.spawn(move || subscriber.time_trades(is_over));
+        let listening = Vec::from_iter(subscribers.into_iter().map(listen));
+        let mut shown = Progress::always("load");
+        let load =
+            load::run(options, |now| shown.show(now.responses, due, now.responses), &signals.stop);
+        shown.end();
         is_over.store(true, Ordering::Release);
-        (report, delays.join())
-    });
-    let report = report?;
-    let delays = delays.map_err(|_| anyhow!("the follower has panicked"))??;
+        let load = load?;
+        let follower = follower.join().map_err(|_| anyhow!("the follower has panicked"))??;
+        let mut subscribers = Vec::new();
+        for thread in listening {
+            let delays = thread.join().map_err(|_| anyhow!("a subscriber has panicked"))?;
+            subscribers.push(delays.context("a subscriber has lost its connection")?);
+        }
+        Ok(Measured { load, follower, subscribers })
+    })
+}
 
-    let races = report.rejected.get(&RACE).copied().unwrap_or(0);
-    let has_run_load = report.rejected_total() == races
-        && report.throughput >= args.rate * 99 / 100
-        && report.by_symbol.iter().all(|symbol| symbol.filled > 0);
-    ensure!(has_run_load, "the exchange has not executed that load on every symbol:\n{report}");
-    ensure!(
-        delays.count >= report.responses,
-        "the follower has read {} of {} commands",
-        delays.count,
-        report.responses
-    );
-    writeln!(out, "{} orders/s on {} symbols", report.throughput, report.by_symbol.len())?;
-    writeln!(out, "{:<24}{PercentilesHeading}", "")?;
-    writeln!(out, "{:<24}{}", "order to response", report.latency)?;
-    Ok(writeln!(out, "{:<24}{delays}", "sequencer to follower")?)
+impl Measured {
+    /// Fails unless the whole load was executed, and every reader has seen all of it.
+    fn check(&self, rate: u64) -> Result<()> {
+        let Measured { load, follower, subscribers } = self;
+        let races = load.rejected.get(&RACE).copied().unwrap_or(0);
+        let has_run_load = load.rejected_total() == races
+            && load.missing_responses == 0
+            && load.throughput >= rate * 99 / 100
+            && load.by_symbol.iter().all(|symbol| symbol.filled > 0);
+        ensure!(has_run_load, "the exchange has not executed that load on every symbol:\n{load}");
+        let commands = follower.delays.count;
+        ensure!(
+            commands >= load.responses,
+            "the follower has read {commands} of {} commands",
+            load.responses
+        );
+        for delays in subscribers {
+            let trades = delays.percentiles().count;
+            ensure!(
+                trades == follower.trades,
+                "a subscriber got {trades} of {} trades",
+                follower.trades
+            );
+        }
+        Ok(())
+    }
+
+    fn print(&self, out: &mut dyn Write) -> Result<()> {
+        let Measured { load, follower, subscribers } = self;
+        writeln!(out, "{} orders/s on {} symbols", load.throughput, load.by_symbol.len())?;
+        writeln!(out, "{:<24}{PercentilesHeading}", "")?;
+        writeln!(out, "{:<24}{}", "order to response", load.latency)?;
+        writeln!(out, "{:<24}{}", "sequencer to follower", follower.delays)?;
+        if !subscribers.is_empty() {
+            let mut all = Latencies::new();
+            subscribers.iter().for_each(|delays| all.add(delays));
+            writeln!(out, "{:<24}{}", "trade to subscriber", all.percentiles())?;
+        }
+        writeln!(out, "cancels after a fill    {}", load.rejected_total())?;
+        Ok(writeln!(out, "{}", PausedTime(load.pauses))?)
+    }
 }
 
 fn start_exchange(folder: &Path, memory: &Path, settings: &[String]) -> Result<Process> {
     let runtime = format!("data.runtime_directory={}", memory.display());
-    let own = [runtime.as_str(), "fix.order_entry=", "report.enabled=false"];
+    let own = [runtime.as_str(), "fix.order_entry=127.0.0.1:0", "report.enabled=false"];
     let mut command = Command::new(this_program());
     command.current_dir(folder).args([
         "serve",
@@ -91,15 +165,15 @@ fn start_exchange(folder: &Path, memory: &Path, settings: &[String]) -> Result<P
     Ok(process)
 }
 
-/// The times from the stamp of each command until the follower has the end of its response.
-fn measure_delays(mut follower: EventFollower, is_over: &AtomicBool) -> Result<Percentiles> {
+fn follow(mut follower: EventFollower, is_over: &AtomicBool) -> Result<FollowerCounts> {
     let mut delays = Latencies::new();
+    let mut trades = 0;
     loop {
         let is_last_poll = is_over.load(Ordering::Acquire);
         let has_more = follower.poll(|followed| {
-            if let Followed::Event(event) = followed
-                && event.record.kind == CommandAnswered::KIND
-            {
+            let Followed::Event(event) = followed else { return };
+            trades += u64::from(event.record.kind == Trade::KIND);
+            if event.record.kind == CommandAnswered::KIND {
                 let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
                 delays.record((now.as_nanos() as u64).saturating_sub(event.stamp.0));
             }
@@ -108,7 +182,7 @@ fn measure_delays(mut follower: EventFollower, is_over: &AtomicBool) -> Result<P
             continue;
         }
         if is_last_poll {
-            return Ok(delays.percentiles());
+            return Ok(FollowerCounts { delays: delays.percentiles(), trades });
         }
         follower.wait();
     }

@@ -17,6 +17,7 @@ mod report;
 mod sbe_messages;
 mod schedule;
 mod session;
+mod subscriber;
 mod usage;
 
 #[cfg(test)]
@@ -34,6 +35,7 @@ pub use pauses::{PausedTime, Pauses};
 pub use report::{Executed, LoadReport, Progress};
 pub use schedule::Peaks;
 pub use session::{MESSAGE_BYTES_MAX, SessionError, log_on};
+pub use subscriber::Subscriber;
 pub use usage::CpuTime;
 
 /// Connects, logs on, cancels old orders, sends the flow, and waits for the last responses.

@@ -1,0 +1,49 @@
+//! A subscriber of the trades and the depth of many symbols, which counts the trades and times them.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use sdk::scan::{number_after, text_after};
+use sdk::{Socket, SocketError, is_timeout, unix_us};
+
+use crate::flow::LoadSymbol;
+use crate::latency::Latencies;
+
+/// Once the load is over, a silence of this length means that every trade has arrived.
+const SILENCE: Duration = Duration::from_secs(2);
+
+pub struct Subscriber(Socket);
+
+impl Subscriber {
+    /// Its streams are subscribed when this returns.
+    pub fn open(ws: &str, symbols: &[LoadSymbol]) -> Result<Subscriber, SocketError> {
+        let names = symbols.iter().map(|symbol| symbol.symbol.to_lowercase());
+        let streams = Vec::from_iter(names.map(|name| format!("{name}@trade/{name}@depth@100ms")));
+        let path = format!("/stream?timeUnit=MICROSECOND&streams={}", streams.join("/"));
+        Socket::open(ws, &path, SILENCE).map(Subscriber)
+    }
+
+    /// Reads until `is_over` is set and nothing more arrives. Returns the time of each trade from its stamp to its
+    /// arrival, so the exchange must run on this machine.
+    pub fn time_trades(mut self, is_over: &AtomicBool) -> Result<Latencies, SocketError> {
+        let mut delays = Latencies::new();
+        loop {
+            let message = match self.0.read() {
+                Ok(Some(message)) => message.into_data(),
+                Ok(None) => continue,
+                Err(SocketError::Io(error)) if is_timeout(&error) => {
+                    if is_over.load(Ordering::Acquire) {
+                        return Ok(delays);
+                    }
+                    continue;
+                }
+                Err(error) => return Err(error),
+            };
+            if text_after(&message, b"\"e\":") == Some(b"trade")
+                && let Some(traded_us) = number_after(&message, b"\"T\":")
+            {
+                delays.record(unix_us().saturating_sub(traded_us) * 1_000);
+            }
+        }
+    }
+}
