@@ -204,9 +204,12 @@ fn latency_text(latency: &Percentiles) -> String {
     format!("{count} orders; p50 {p50:.2} ms, p99 {p99:.2} ms, p99.9 {p999:.2} ms")
 }
 
+pub(crate) fn fix_address(server: &Server) -> Result<FixAddress> {
+    Ok(FixAddress::parse(&server.fix_address()?, false).ok_or("the FIX port has no address")?)
+}
+
 pub(crate) fn fix_options(server: &Server, accounts: usize) -> Result<FixOptions> {
-    let address =
-        FixAddress::parse(&server.fix_address()?, false).ok_or("the FIX port has no address")?;
+    let address = fix_address(server)?;
     let keys = (1..=accounts).map(|account| server.ed25519_key(account)).collect::<Result<_>>()?;
     Ok(FixOptions { address, keys })
 }

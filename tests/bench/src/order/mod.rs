@@ -17,7 +17,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use load::{Batches, LoadOptions, LoadReport};
+use load::fix_client::FixKey;
+use load::{Batches, FixOptions, LoadOptions, LoadReport};
 use protocol::text::grouped;
 
 use self::profile::ThreadProfile;
@@ -25,7 +26,7 @@ use self::rest::RestConnections;
 use self::stages::{STAGES, by_stage};
 use self::stepped_server::SteppedServer;
 use crate::Result;
-use crate::peak::{MIX_PERCENT, TOLERANCE_POINTS, fix_options};
+use crate::peak::{MIX_PERCENT, TOLERANCE_POINTS, fix_address, fix_options};
 
 const ACCOUNTS: usize = 8;
 /// Single orders arrive at the average rate of a day, and full batches at that of a peak.
@@ -58,6 +59,12 @@ pub struct Arguments {
     /// Keep callgrind's files in this folder, for `callgrind_annotate`
     #[arg(long, value_name = "FOLDER")]
     keep: Option<PathBuf>,
+    /// The number of symbols; with one, the warm-up fills each account's history of closed orders
+    #[arg(long, default_value_t = 100, conflicts_with_all = ["check", "record"])]
+    symbols: usize,
+    /// Override a setting of the exchange
+    #[arg(long = "set", value_name = "KEY=VALUE", conflicts_with_all = ["check", "record"])]
+    set: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -70,6 +77,10 @@ enum Via {
     Sbe,
     /// Binance FIX
     Fix,
+    /// Binance FIX in SBE
+    FixSbe,
+    /// Standard FIX 4.4
+    StandardFix,
 }
 
 #[derive(Clone, Copy)]
@@ -122,7 +133,9 @@ fn print_stages(counts: &[Count], print: &mut dyn FnMut(&str)) {
         return print("no stages: the program has no symbols");
     }
     let row = |name: &str, cell: &dyn Fn(&Count) -> String| {
-        let cells = String::from_iter(counts.iter().map(|count| format!("{:>9}", cell(count))));
+        let cells = String::from_iter(
+            counts.iter().map(|count| format!("{:>1$}", cell(count), count.name.len().max(7) + 2)),
+        );
         format!("{name:<28}{cells}")
     };
     print("");
@@ -145,18 +158,33 @@ struct Client {
 
 impl Client {
     fn start(arguments: &Arguments, via: Via) -> Result<Client> {
-        let settings = if via == Via::Fix { &["fix.order_entry=127.0.0.1:0"][..] } else { &[] };
-        let (server, (batches, credentials)) =
-            SteppedServer::start(arguments.program.as_deref(), settings, |server| {
+        let mut settings = Vec::from_iter(arguments.set.iter().map(String::as_str));
+        if matches!(via, Via::Fix | Via::FixSbe | Via::StandardFix) {
+            settings.push("fix.order_entry=127.0.0.1:0");
+        }
+        let (server, (batches, credentials)) = SteppedServer::start(
+            arguments.program.as_deref(),
+            arguments.symbols,
+            &settings,
+            |server| {
                 let (credentials, symbols) = server.accounts(ACCOUNTS)?;
+                let fix = match via {
+                    Via::Json | Via::Rest | Via::Sbe => None,
+                    Via::Fix | Via::FixSbe => Some(fix_options(server, ACCOUNTS)?),
+                    Via::StandardFix => {
+                        let keys = credentials.iter().cloned().map(FixKey::Hmac).collect();
+                        Some(FixOptions { address: fix_address(server)?, keys })
+                    }
+                };
                 let options = LoadOptions {
-                    fix: (via == Via::Fix).then(|| fix_options(server, ACCOUNTS)).transpose()?,
-                    uses_sbe: via == Via::Sbe,
+                    fix,
+                    uses_sbe: matches!(via, Via::Sbe | Via::FixSbe),
                     connections: ACCOUNTS,
                     ..LoadOptions::new(server.ws(), credentials.clone(), symbols)
                 };
                 Ok((Batches::open(options)?, credentials))
-            })?;
+            },
+        )?;
         Ok(Client { via, server, batches, rest: None, credentials })
     }
 
@@ -175,7 +203,8 @@ impl Client {
         let is_short = arguments.check.is_some() || arguments.record.is_some();
         let pace =
             Pace { batches: pace.batches / if is_short { SHORT_DIVISOR } else { 1 }, ..pace };
-        let name = format!("{:?}-{}", self.via, pace.batch).to_lowercase();
+        let via = self.via.to_possible_value().ok_or("the protocol has no name")?;
+        let name = format!("{}-{}", via.get_name(), pace.batch);
         self.settle(pace)?;
         self.server.advance(DRAIN_TIME)?;
         let before = self.batches.report().clone();

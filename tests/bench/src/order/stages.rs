@@ -40,6 +40,7 @@ pub(super) const STAGES: &[Stage] = &[
             "usual_order",
             "websocket::codec",
             "gateway_fix::binance::session::",
+            "gateway_fix::standard::trading",
             "session_request",
         ],
     },

@@ -15,7 +15,6 @@ use crate::Result;
 use crate::gateway_bench::Server;
 use crate::sandbox::outcry;
 
-const SYMBOLS: usize = 100;
 const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_micros(50);
 const SET_UP_POLL_INTERVAL: Duration = Duration::from_millis(1);
@@ -49,6 +48,7 @@ impl SteppedServer {
     /// sign their logons with the real time.
     pub(super) fn start<T: Send>(
         program: Option<&Path>,
+        symbols: usize,
         settings: &[&str],
         set_up: impl FnOnce(&Server) -> Result<T> + Send,
     ) -> Result<(SteppedServer, T)> {
@@ -63,7 +63,7 @@ impl SteppedServer {
         let settings = [&[NO_HOLD, NO_SNAPSHOTS][..], &THREADS, settings].concat();
         let (server, result) = thread::scope(|scope| {
             let starting = scope.spawn(|| -> Result<_> {
-                let server = Server::with_command(command, SYMBOLS, "async", &settings)?;
+                let server = Server::with_command(command, symbols, "async", &settings)?;
                 let result = set_up(&server)?;
                 Ok((server, result))
             });
