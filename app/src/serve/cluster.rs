@@ -55,13 +55,15 @@ pub(super) fn link(
 /// takes it, the others hold an election when this node's links close.
 pub(super) fn hand_over_leadership(node: &NodeHandle) {
     let leads = || node.cluster_view().filter(|view| view.status.is_leader);
-    let Some(ClusterView { own, mut members, election_timeout, .. }) = leads() else { return };
+    let Some(view) = leads() else { return };
+    let timeout = HAND_OVER_TIMEOUT.max(view.election_timeout());
+    let ClusterView { own, mut members, .. } = view;
     members.retain(|it| it.node != own && it.has_vote && it.is_linked);
     members.sort_by_key(|it| Reverse(it.matched_index));
     for next in members {
         node.hand_over(next.node);
         let began = Instant::now();
-        while began.elapsed() < HAND_OVER_TIMEOUT.max(election_timeout) {
+        while began.elapsed() < timeout {
             if leads().is_none() {
                 return;
             }
@@ -159,7 +161,7 @@ impl ViewLoader<'_> {
 /// False: some node is down, or has another configuration.
 fn wait_for_agreement(node: &NodeHandle, may_wait: &mut dyn FnMut() -> Result<()>) -> Result<bool> {
     let timeout = AGREEMENT_TIMEOUT
-        + node.cluster_view().map_or(Duration::ZERO, |view| view.election_timeout);
+        + node.cluster_view().map_or(Duration::ZERO, |view| view.election_timeout());
     let began = Instant::now();
     while !node.is_same_venue() {
         if began.elapsed() > timeout {

@@ -159,7 +159,7 @@ impl ClusterState {
             return format!("no link to node {node}: {reason}");
         }
         match (self.has_majority_of_votes(), self.longest_log()) {
-            (true, _) => "enough nodes are linked for an election: `outcry cluster status` shows a disk that stops one".to_owned(),
+            (true, _) => "enough nodes are linked for an election: it waits for a slow disk or link, or for a full or stalled disk, which `outcry cluster status` shows".to_owned(),
             (false, Some(longest)) if away.is_empty() => format!(
                 "node {voteless} lost the vote with a disk or in a power failure: run `outcry cluster \
                  recover`. It does what `outcry cluster begin` does, on node {longest}, which has the \

@@ -37,7 +37,7 @@ use protocol::epoch::{Promote, PromotionCause};
 use protocol::random::Random;
 use protocol::record::encode;
 use protocol::{Envelope, Stamp};
-use raft::eraftpb::MessageType;
+use raft::eraftpb::{Message, MessageType};
 use raft::{RawNode, Ready, StateRole};
 use store::{ClusterFacts, Error, HardStateFacts, HardStateFile, Tail};
 
@@ -51,7 +51,9 @@ use crate::fault_injection::{Fault, FaultInjector};
 use crate::flush::{Durability, FrameEnd};
 use crate::members::{is_epoch, node_of};
 use crate::proposal_queues::ProposalQueues;
-use crate::{LeadError, Leadership, MemberStatus, NodeId, ProposeError, Replication, Status};
+use crate::{
+    ElectionCause, LeadError, Leadership, MemberStatus, NodeId, ProposeError, Replication, Status,
+};
 
 mod joining;
 mod links;
@@ -221,6 +223,8 @@ impl Cluster {
 
     /// Updates the election state and the proposal queues for the current leader.
     fn track_leader(&mut self) {
+        let has_leader = self.leader().is_some();
+        self.election.timeout.track_term(self.raw.raft.term, has_leader, self.now.monotonic);
         if self.election.follow(self.leader()) {
             self.recompute_timeout();
         }
@@ -397,13 +401,22 @@ impl Cluster {
                     {
                         self.catch_up_index = message.commit;
                     }
-                    // An error only means that raft has no use for the message.
-                    let _ = self.raw.step(*message);
-                    self.fix_timeout();
+                    self.step_raft(*message);
                 }
             }
         }
         Ok(())
+    }
+
+    fn step_raft(&mut self, message: Message) {
+        let leader = self.raw.raft.leader_id;
+        let cause = ElectionCause::of_message(&message);
+        // An error only means that raft has no use for the message.
+        let _ = self.raw.step(message);
+        if leader != 0 && leader != self.raw.raft.leader_id {
+            self.election.cause = Some(cause);
+        }
+        self.fix_timeout();
     }
 
     fn poll_once(&mut self, send: &mut dyn FnMut(NodeId, &[u8])) -> Result<(), Error> {
@@ -468,6 +481,7 @@ impl Replication for Cluster {
 
     fn tick(&mut self, now: ClockReading) -> Result<(), Error> {
         self.now = now;
+        self.election.timeout.begin_iteration(now.monotonic);
         let passed = self.entries_mut()?.log.set_time(now);
         self.record_if_fatal(passed)
     }
@@ -516,7 +530,7 @@ impl Replication for Cluster {
         self.raw.report_unreachable(member);
         if member == self.raw.raft.leader_id && !self.is_leader() {
             self.raw.raft.leader_id = 0;
-            self.election.lose_leader(self.now.monotonic, self.rank());
+            self.election.lose_leader(self.rank());
         }
     }
 
@@ -545,7 +559,7 @@ impl Replication for Cluster {
     }
 
     fn set_election_timeout(&mut self, timeout: u64) {
-        self.election.set_timeout(timeout);
+        self.election.timeout.given_ns = timeout;
     }
 
     fn enable_batch_delay(&mut self) {
@@ -602,6 +616,7 @@ impl Replication for Cluster {
             is_damaged,
             is_catching_up: committed.index < self.catch_up_index,
             read,
+            election: self.election.status(),
             clock_steps,
         }
     }

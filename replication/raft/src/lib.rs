@@ -15,6 +15,7 @@
 //! | `entries` | the log as raft sees it |
 //! | `disk_entries` | reads older frames for nodes that catch up |
 //! | `election` | election timing |
+//! | `election_timeout` | how the timeout follows slow disks and failed elections |
 //! | `proposal_queues` | commands queued at the leader |
 //! | `batching` | the delay between batches on shared cores |
 //! | `codec` | the wire format of messages between nodes |
@@ -32,6 +33,7 @@ mod codec;
 mod command_log;
 mod disk_entries;
 mod election;
+mod election_timeout;
 mod encryption;
 mod entries;
 mod fault_injection;
@@ -50,7 +52,7 @@ pub mod transport;
 pub use clock::{Clock, ClockReading, RecordedClock, Stamper, SystemClock, VirtualClock};
 pub use cluster::{Cluster, ClusterOptions};
 pub use command_log::{CommandLogOptions, CommandLogSyncer};
-pub use election::ELECTION_TIMEOUT_MIN_NS;
+pub use election_timeout::ELECTION_TIMEOUT_MIN_NS;
 pub use encryption::{Encryption, TlsConfig};
 pub use flush::{Durability, FrameEnd};
 pub use handshake::{LinkKey, LinkRejection};
@@ -83,6 +85,32 @@ pub struct ReadIndex {
     pub sequence: u64,
 }
 
+/// The reason why a node has lost its leader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ElectionCause {
+    /// The link to the leader has closed.
+    LinkClosed,
+    /// The leader has sent nothing for an election timeout.
+    Silent,
+    /// The leader has transferred the leadership.
+    HandOver,
+    /// This node was the leader, and has not heard from a majority.
+    NoMajority,
+    /// The others have held an election without this node.
+    Replaced,
+}
+
+/// The timeouts of this node's elections, and the cause of the last one.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct ElectionStatus {
+    /// How long a leader may be silent.
+    pub timeout_ns: u64,
+    /// How long a candidate waits for votes. It is longer after failed elections.
+    pub vote_timeout_ns: u64,
+    /// `None` until this node loses its first leader.
+    pub cause: Option<ElectionCause>,
+}
+
 /// The status of this node and its log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Status {
@@ -104,6 +132,7 @@ pub struct Status {
     /// It lacks frames that the leader had committed when their link came up, or has not heard from a leader yet.
     pub is_catching_up: bool,
     pub read: ReadIndex,
+    pub election: ElectionStatus,
     /// How often the wall clock was found more than a second away from log time.
     pub clock_steps: u64,
 }
@@ -190,7 +219,7 @@ pub trait Replication: Send {
         Ok(())
     }
 
-    /// How long a leader may be silent, and how long an election may take, in nanoseconds.
+    /// How long a leader may be silent, and how long an election may take, in nanoseconds. Slow disks lengthen it.
     fn set_election_timeout(&mut self, _timeout: u64) {}
 
     /// Lets commands wait briefly under load, so that batches grow. It is for machines with few cores.

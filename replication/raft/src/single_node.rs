@@ -12,7 +12,8 @@ use crate::clock::ClockReading;
 use crate::command_log::{CommandLog, CommandLogOptions, CommandLogSyncer, begins_second};
 use crate::flush::FrameEnd;
 use crate::{
-    LeadError, Leadership, MemberStatus, NodeId, ProposeError, ReadIndex, Replication, Status,
+    ElectionStatus, LeadError, Leadership, MemberStatus, NodeId, ProposeError, ReadIndex,
+    Replication, Status,
 };
 
 /// No election has been held.
@@ -169,6 +170,7 @@ impl Replication for SingleNode {
             is_damaged: false,
             is_catching_up: false,
             read: ReadIndex { request_id: self.read_id, sequence: committed.sequence },
+            election: ElectionStatus::default(),
             clock_steps: self.log.clock_steps(),
         }
     }

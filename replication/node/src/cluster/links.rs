@@ -265,7 +265,8 @@ impl Links {
         majority
     }
 
-    pub(crate) fn election_timeout(&self) -> Duration {
+    /// The election timeout as configured, or else by the distance between the nodes.
+    fn election_timeout(&self) -> Duration {
         let [shortest, longest] = ELECTION_TIMEOUTS;
         let by_distance = self.statuses.round_trip() * ROUND_TRIPS_PER_ELECTION;
         self.config.election_timeout.unwrap_or(by_distance.clamp(shortest, longest))
@@ -284,7 +285,7 @@ impl Links {
             view.members.iter().map(|it| it.node).filter(has_database).collect();
         view.encrypted =
             self.others.iter().copied().filter(|node| self.transport.is_encrypted(*node)).collect();
-        (view.election_timeout, view.clock_error) = (self.election_timeout(), self.clock_error);
+        view.clock_error = self.clock_error;
         self.clocks.is_only_voter =
             view.members.iter().all(|it| it.has_vote == (it.node == view.own));
         for member in view.members.iter_mut().filter(|it| it.rejection.is_none()) {

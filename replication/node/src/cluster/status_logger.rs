@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use replication::{MemberStatus, NodeId};
+use replication::{ElectionCause, MemberStatus, NodeId, Status};
 use tracing::{info, warn};
 
 use super::config::ClusterConfig;
@@ -13,7 +13,6 @@ use super::view::{ClusterView, LASTING};
 const PROGRESS: Duration = Duration::from_secs(1);
 
 pub(super) struct StatusLogger {
-    own: NodeId,
     /// How many nodes are configured.
     nodes: usize,
     others: Vec<NodeId>,
@@ -28,21 +27,50 @@ pub(super) struct StatusLogger {
 impl StatusLogger {
     pub(super) fn new(config: &ClusterConfig) -> StatusLogger {
         let others = config.others().into_iter().map(|(node, _)| node).collect();
-        let (own, nodes, rejections) = (config.id(), config.nodes.len(), BTreeMap::new());
-        StatusLogger { own, nodes, others, up: 0, progress_at: None, rejections }
+        let nodes = config.nodes.len();
+        StatusLogger { nodes, others, up: 0, progress_at: None, rejections: BTreeMap::new() }
     }
 
-    /// Logs that the leader has changed or is lost.
+    /// Logs why the leader is lost, and which node leads now.
     pub(super) fn leader_changed(&self, before: Option<NodeId>, view: &ClusterView) {
-        if let Some(leader) = before.filter(|leader| *leader != self.own) {
-            let is_linked = |it: &MemberStatus| it.node == leader && it.is_linked;
-            if !view.members.iter().any(is_linked) {
-                warn!("node {} (leader) is gone: its link ended", leader.0);
+        if let Some(NodeId(before)) = before {
+            let timeout = view.election_timeout().as_millis();
+            match view.status.election.cause {
+                Some(ElectionCause::LinkClosed) => {
+                    warn!("node {before} (leader) is gone: its link ended")
+                }
+                Some(ElectionCause::Silent) => {
+                    warn!("node {before} (leader) has been silent for over {timeout} ms")
+                }
+                Some(ElectionCause::HandOver) => info!("node {before} (leader) hands over"),
+                Some(ElectionCause::NoMajority) => {
+                    warn!("node {before} (leader) steps down: no majority has responded")
+                }
+                Some(ElectionCause::Replaced) => {
+                    warn!(
+                        "node {before} (leader) was replaced while this node was paused or cut off"
+                    )
+                }
+                // A recovery or a removal has its own line.
+                None => {}
             }
         }
         if let Some(leader) = view.status.leadership.leader {
             let (term, pause) = (view.status.leadership.term, view.last_pause.as_millis());
             info!("node {} leads, term {term}, after {pause} ms", leader.0);
+        }
+    }
+
+    /// Logs a new term without a leader, if it follows a failed election.
+    pub(super) fn term_changed(&self, before: &Status, status: &Status) {
+        let timeout_ns = status.election.vote_timeout_ns;
+        if timeout_ns > before.election.vote_timeout_ns.max(status.election.timeout_ns) {
+            warn!(
+                "term {} got no leader: a disk or a link is slow, or the votes were split. The next \
+                 election waits {} ms",
+                before.leadership.term,
+                timeout_ns / 1_000_000
+            );
         }
     }
 

@@ -161,6 +161,9 @@ impl StatusPublisher {
             return has_new_read_index;
         };
         let (before, leader) = (view.status.leadership.leader, status.leadership.leader);
+        if before.or(leader).is_none() && status.leadership.term > view.status.leadership.term {
+            self.logger.term_changed(&view.status, &status);
+        }
         view.status = status;
         let is_new_leader = before != leader;
         if is_new_leader || now.duration_since(self.refreshed_at) >= REFRESH_INTERVAL {
@@ -187,7 +190,7 @@ impl StatusPublisher {
             }
             self.logger.leader_changed(before, &view);
         }
-        let timeout = LEADERLESS_TIMEOUT.max(ELECTIONS_PER_LEADERLESS * view.election_timeout);
+        let timeout = LEADERLESS_TIMEOUT.max(ELECTIONS_PER_LEADERLESS * view.election_timeout());
         let is_leaderless = view.leaderless.is_some_and(|since| now - since >= timeout);
         let was_leaderless = &self.cluster_status.shared.is_leaderless;
         if is_leaderless != was_leaderless.load(Ordering::Relaxed) {

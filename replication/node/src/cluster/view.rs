@@ -25,7 +25,6 @@ pub struct ClusterView {
     pub leaderless: Option<Instant>,
     /// The status of each linked node that reports one.
     pub statuses: BTreeMap<NodeId, NodeStatus>,
-    pub election_timeout: Duration,
     /// How far this node's clock is ahead of the majority's, in nanoseconds; 0 while it agrees.
     pub clock_error: i64,
     /// For each configured node that this one rejects or is rejected by: the reason, and since when.
@@ -40,6 +39,10 @@ pub struct ClusterView {
 pub(super) const LASTING: Duration = Duration::from_secs(1);
 
 impl ClusterView {
+    pub fn election_timeout(&self) -> Duration {
+        Duration::from_nanos(self.status.election.timeout_ns)
+    }
+
     pub fn lasting_rejections(&self) -> impl Iterator<Item = (NodeId, &'static str)> {
         self.rejections
             .iter()

@@ -49,7 +49,7 @@ impl NodeHandle {
             split_from: view.split_from().map(|node| node.0),
             is_duplicate: view.is_duplicate,
             encryption: view.encryption.as_str(),
-            election_timeout: view.election_timeout,
+            election_timeout: view.election_timeout(),
             clock_error_ms: view.clock_error / 1_000_000,
         })
     }

@@ -320,8 +320,7 @@ impl Ingest {
     }
 
     fn lost_after(&self) -> u64 {
-        let election = self.links.as_ref().map(|links| links.election_timeout().as_nanos() as u64);
-        LOST_AFTER_NS.max(election.unwrap_or(0))
+        LOST_AFTER_NS.max(self.replication.status().election.timeout_ns)
     }
 
     /// Releases executed commands from the rings, and rewinds the rings if commands were lost on their way. The

@@ -81,8 +81,11 @@ impl Cluster {
                 entries.append(entry)?;
             }
         }
-        if !leads && !ready.entries().is_empty() {
-            entries.log.follow();
+        if !ready.entries().is_empty() {
+            if !leads {
+                entries.log.follow();
+            }
+            self.election.timeout.record_write(self.now.monotonic);
         }
         Ok(())
     }
@@ -134,6 +137,7 @@ impl Cluster {
         let is_free = term > facts.term || facts.vote == 0 || facts.vote == vote;
         assert!(is_free, "a second vote in the same term");
         (facts.term, facts.vote) = (term, vote);
+        self.election.timeout.record_write(self.now.monotonic);
         self.store_hard_state(&facts)
     }
 

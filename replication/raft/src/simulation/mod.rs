@@ -9,6 +9,7 @@
 mod host;
 mod networks;
 mod scenarios;
+mod slow_disks;
 mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -75,6 +76,8 @@ pub(crate) struct World {
     pub(crate) plan: Plan,
     /// How much longer messages to each node take, in milliseconds.
     delay_to: [u64; NODES],
+    /// For how many milliseconds an iteration that writes to the disk blocks each node.
+    sync_time: [u64; NODES],
     is_healed: bool,
     is_quiet: bool,
     /// A node's index, and a copy of its folder taken after a clean shutdown.
@@ -105,6 +108,7 @@ impl World {
             oracle: Oracle::default(),
             plan,
             delay_to: [0; NODES],
+            sync_time: [0; NODES],
             is_healed: false,
             is_quiet: false,
             backup: None,
@@ -154,6 +158,10 @@ impl World {
             }
         }
         let (loses, is_quiet, at_now) = (!self.is_healed, self.is_quiet, self.now);
+        let disk = self.hosts[at].disk.clone();
+        let operations = disk.operations();
+        let sync_time = self.sync_time[at];
+        let blocked_for = || if disk.operations() == operations { 0 } else { sync_time };
         let World { hosts, links, linked, random, now, trace, oracle, delay_to, .. } = self;
         let mut send = |to: NodeId, message: &[u8]| {
             let to = to.0 as usize - 1;
@@ -166,10 +174,15 @@ impl World {
             }
             let link = links.entry((at, to)).or_default();
             let last = link.queue.back().map_or(0, |message| message.0);
-            let due = (*now).max(link.held_until) + 1 + random.below(3) + delay_to[to];
+            let due =
+                (*now + blocked_for()).max(link.held_until) + 1 + random.below(3) + delay_to[to];
             link.queue.push_back((due.max(last), message.to_vec()));
         };
-        hosts[at].poll_once(at_now, is_quiet, &messages, oracle, &mut send)
+        let polled = hosts[at].poll_once(at_now, is_quiet, &messages, oracle, &mut send);
+        if blocked_for() > 0 {
+            hosts[at].paused_until = at_now + blocked_for();
+        }
+        polled
     }
 
     /// Links the nodes that are running, and notifies both sides.

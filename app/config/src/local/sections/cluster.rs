@@ -42,7 +42,7 @@ pub(super) const SETTINGS: &[Setting] = &[
         key: "cluster.election_timeout_ms",
         default: "auto",
         about: "A follower that has not heard from the leader for this long starts an election. `auto` is \
-                four round trips between the nodes, from 100 ms to 5 s.",
+                four round trips between the nodes, from 100 ms to 5 s. A slow disk raises either value.",
         value: AutoOr(100..=60_000, "{} milliseconds, or auto", |it, ms| {
             it.cluster.election_timeout = ms.map(Duration::from_millis);
             Some(())
