@@ -2,14 +2,23 @@
 
 use std::io::Write;
 use std::path::Path;
+use std::time::Duration;
 
-use anyhow::{Context, Result};
-use inspect::point_in_time::PointInTime;
+use anyhow::{Context, Result, bail};
+use inspect::point_in_time::{PointInTime, utc};
 use node::CopyRange;
 use node::offline::{Folder, Unconfirmed};
 use node::seal::{Sealer, random_bytes};
+use protocol::Stamp;
+use sdk::Rest;
+use serde_json::Value;
+use store::segment::LogKind;
+use tracing::warn;
 
 use crate::bundle;
+use crate::discovery::Exchange;
+
+const READINESS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// `outcry fork`: creates a separate exchange that continues from `at`, or from the end if that is `None`.
 pub fn fork(data: &Path, at: Option<PointInTime>, into: &Path, out: &mut dyn Write) -> Result<()> {
@@ -34,10 +43,42 @@ pub fn fork(data: &Path, at: Option<PointInTime>, into: &Path, out: &mut dyn Wri
 pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
     let folder = Folder::open(data)?;
     let all = CopyRange { needs_history: true, ..CopyRange::up_to(u64::MAX) };
+    // Before the copy, which ends with what the node has by then.
+    if let Err(error) = check_is_current(data) {
+        warn!("{error:#}");
+    }
     let sequence = node::copy(&folder, data, all, to, folder.node.identity.cluster)?;
     inspect::fault_hits::copy(data, to)?;
     tls::copy_local_ca(data, to)?;
-    write_extent(&folder, to, sequence, out)
+    write_extent(&folder, to, sequence, out)?;
+    let stamp = Stamp(Folder::open(to)?.last_tail(LogKind::Commands)?.stamp);
+    Ok(writeln!(out, "its last command is from {}", utc(stamp))?)
+}
+
+/// Fails if the node that runs on this folder may lack commands that another node or site has acknowledged.
+fn check_is_current(data: &Path) -> Result<()> {
+    let exchange = Exchange::at(data);
+    if !exchange.is_running {
+        return Ok(());
+    }
+    let follows_others = exchange.cluster.is_some() || exchange.start.is_standby;
+    let readiness = || -> Result<Value> {
+        let variables = exchange.variables()?.context("it has no address yet")?;
+        let base = variables.get("BASE_HTTP").context("it has no address yet")?;
+        Ok(Rest::new(base).with_timeout(READINESS_TIMEOUT).get("/readyz")?.json()?)
+    };
+    let advice = "so the copy may lack acknowledged orders. Back up a node that is ready";
+    match readiness() {
+        Ok(body)
+            if body["staleness"].is_string() || follows_others && body["state"] == "starting" =>
+        {
+            bail!("this node is not current, {advice}. It says: {}", body["state"])
+        }
+        Err(error) if follows_others => {
+            bail!("this node does not say whether it is current ({error:#}), {advice}")
+        }
+        _ => Ok(()),
+    }
 }
 
 fn write_extent(source: &Folder, copy: &Path, last: u64, out: &mut dyn Write) -> Result<()> {

@@ -83,6 +83,7 @@ const LABELS = /** @type {const} */ ({
 /** The label of a working connection. Until the first status arrives, it may be a recording. */
 function connectedLabel() {
   if (S.isFrozen) return 'Frozen';
+  if (S.state?.staleness) return 'Not current';
   return !S.state ? LABELS.starting : S.state.clock ? 'Recording' : 'Live';
 }
 
@@ -95,12 +96,15 @@ function drawHealth() {
   if (slept > 1000) S.respondedAt += slept;
   const is = health();
   const isFrozen = is === 'ok' && S.isFrozen;
+  const isStale = Boolean(S.state?.staleness);
+  const isFine = (is === 'ok' && !isStale) || is === 'starting';
   setAttr(document.body, 'data-link', is);
-  setAttr($('link'), 'data-state', isFrozen ? 'starting' : is === 'ok' || is === 'starting' ? is : 'warn');
+  setAttr($('link'), 'data-state', isFrozen ? 'starting' : isFine ? is : 'warn');
   set($('link').lastElementChild, is === 'ok' ? connectedLabel() : LABELS[is]);
   const since = `Disconnected since ${clock(S.lostAt)}. The data shown is from that time. Reconnecting automatically.`;
   const silent = 'No response for several seconds. The data may be stale.';
-  const text = is === 'lost' ? since : is === 'silent' ? silent : siteNotice();
+  const outdated = isStale ? 'This node is cut off from its cluster, or far behind it. The data may be stale.' : '';
+  const text = is === 'lost' ? since : is === 'silent' ? silent : siteNotice() || outdated;
   $('notice').hidden = !text;
   set($('notice'), text);
 }

@@ -78,7 +78,8 @@ const tabs = new Map();
 export async function openSymbols() {
   const [{ symbols }, tickers, contracts] = await Promise.all([
     get('/api/v3/exchangeInfo'),
-    get('/api/v3/ticker/24hr'),
+    // A node that is not current rejects this.
+    get('/api/v3/ticker/24hr').catch(() => []),
     fetch('/page/contracts').then((it) => it.json()),
   ]);
   for (const it of symbols) {

@@ -214,6 +214,7 @@ interface State {
   changes?: Change[];
   /** Present with a standby, or after a fence. */
   site?: Site;
+  staleness?: 'cutOff' | 'behind' | 'fenced';
   /** Whether the admin API may kill nodes. */
   kills?: boolean;
   /** Present if the exchange plays a recording. */

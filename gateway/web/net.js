@@ -185,7 +185,10 @@ const TOPICS = {
 function handleStream({ stream, data }) {
   if (!stream) return;
   if (stream === '!state') {
+    const isCurrentAgain = S.state?.staleness && !data.staleness;
     S.state = data;
+    // Queries were rejected until now.
+    if (isCurrentAgain) emit('live', true);
     S.ahead = data.E - Date.now();
     return emit('state', data);
   }

@@ -31,6 +31,7 @@ const AGREEMENT_TIMEOUT: Duration = Duration::from_millis(1_500);
 const OPENING_LAG_MAX: u64 = 5_000;
 /// On a slow link more commands than that are always on their way, so it tries only this often.
 const CATCH_UP_ROUNDS_MAX: usize = 20;
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Links a node to the other configured nodes, and finds out their cluster's id. An error of `may_wait` ends
 /// the wait.
@@ -112,6 +113,12 @@ impl ViewLoader<'_> {
             if self.models.views.sequence.0 - before <= OPENING_LAG_MAX {
                 break;
             }
+        }
+        // The first queries would be rejected until the node's own probe has seen that too.
+        let began = Instant::now();
+        while node.lag().is_too_long() && began.elapsed() < CONFIRMATION_TIMEOUT {
+            may_wait()?;
+            self.catch_up()?;
         }
         Ok(())
     }

@@ -23,7 +23,7 @@ use protocol::{ApiKey, Sequence};
 use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
 use status::{
-    ClusterState, CommandTimes, EnginePlacement, FanoutState, Promotion, SiteRole, SiteState,
+    ClusterState, CommandTimes, EnginePlacement, FanoutState, Lag, Promotion, SiteRole, SiteState,
 };
 use store::{CursorKind, Disk, descriptors};
 
@@ -216,12 +216,8 @@ impl SiteControl for OwnSite {
         self.0.state()
     }
 
-    fn lag(&self) -> Option<Duration> {
-        self.0.lag()
-    }
-
-    fn lag_max(&self) -> Duration {
-        self.0.lag_max()
+    fn lag(&self) -> Option<Lag> {
+        Some(Lag { time: self.0.lag()?, max: self.0.lag_max() })
     }
 
     fn promote(&self, force: bool) -> Result<Promotion, String> {
@@ -299,6 +295,10 @@ struct Member {
 impl Cluster for Member {
     fn state(&self) -> Option<ClusterState> {
         self.node.cluster_state(self.number)
+    }
+
+    fn lag(&self) -> Lag {
+        self.node.lag()
     }
 
     fn hand_over(&self, to: u32) {

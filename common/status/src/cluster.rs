@@ -91,7 +91,10 @@ impl ClusterState {
 
     /// Returns the reason why this node is not ready; `None` if it is ready.
     pub fn not_ready_reason(&self) -> Option<String> {
-        let behind = self.committed.1.saturating_sub(self.applied);
+        // Commands that are still on their way count too.
+        let executed = self.members.iter().filter(|member| member.is_linked);
+        let executed = executed.filter_map(|member| Some(member.health?.executed));
+        let behind = executed.fold(self.committed.1, u64::max).saturating_sub(self.applied);
         match self {
             ClusterState { is_duplicate: true, node, .. } => Some(format!(
                 "duplicate: another process runs as node {node}; stop the machine that was replaced"

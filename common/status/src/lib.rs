@@ -2,12 +2,14 @@
 //! depends on the other.
 
 mod cluster;
+mod lag;
 mod placement;
 mod publishers;
 mod site;
 mod times;
 
 pub use cluster::{ClusterState, MemberHealth, MemberReport, MemberState};
+pub use lag::Lag;
 pub use placement::EnginePlacement;
 pub use publishers::{FanoutState, ItchState};
 pub use site::{FollowState, Promotion, SiteRole, SiteState, StandbyState, Takeover};

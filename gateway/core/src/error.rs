@@ -209,6 +209,13 @@ impl ApiError {
         )
     }
 
+    pub fn behind() -> ApiError {
+        ApiError::new(
+            -1008,
+            "This node is too far behind its cluster: use another node, or try again.",
+        )
+    }
+
     pub fn standby() -> ApiError {
         ApiError::new(
             -1008,

@@ -52,7 +52,7 @@ impl App {
     }
 
     fn lag_ms(&self) -> Option<u64> {
-        Some(self.standby.as_ref()?.site.as_ref()?.lag()?.as_millis() as u64)
+        Some(self.standby.as_ref()?.lag()?.time.as_millis() as u64)
     }
 
     async fn call(&self, peer: &Peer, request: hyper::Request<Incoming>) -> io::Result<Response> {

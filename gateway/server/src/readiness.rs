@@ -7,7 +7,7 @@ use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::host::ReportState;
 use gateway_core::state::venues::Venues;
 use gateway_core::state::views::{MissingCandles, Views};
-use gateway_core::state::{Host, NodeFaults, NodeState, history_storage};
+use gateway_core::state::{Host, NodeFaults, NodeState, Staleness, history_storage};
 use gateway_core::wire::http::json;
 use gateway_faults::Faults;
 use protocol::FeedState;
@@ -23,6 +23,8 @@ const DISK_HANGS: &str =
 const DATA_MISSING: &str = "halted: the data folder or its log was deleted or moved. Move it back, or stop with \
                             SIGTERM and start again. If the folder is gone, a single node needs a backup, and a \
                             node of a cluster a folder with only secret.key";
+
+const NOT_CURRENT: &str = "this node lacks what the others acknowledged seconds ago: check its links, its disk and its load";
 
 /// The current problems, the worst first.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -50,6 +52,9 @@ pub(crate) fn on_fallback(host: Option<&Host>, step: Option<&str>) -> Response {
     let Problems { errors, warnings } = &problems;
     let body = Json::of(TimeUnit::Millisecond, |json| {
         json.text_field("state", errors.first().map_or("starting", String::as_str));
+        if let Some(staleness) = host.and_then(Host::staleness) {
+            json.text_field("staleness", staleness.as_str());
+        }
         json.array_field("problems", |json| {
             let all = errors.iter().chain(warnings).map(String::as_str);
             all.chain(step.filter(|_| errors.is_empty())).for_each(|problem| json.text(problem));
@@ -69,6 +74,10 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
     problems
         .warnings
         .extend(rules.map(|it| format!("faults are injected by these rules: {}", it.join(", "))));
+    let staleness = gateway.host.staleness();
+    if let Some(staleness) = staleness {
+        problems.of_staleness(staleness);
+    }
     let apart = gateway.clock_apart_ms();
     let Problems { errors, warnings } = &problems;
     let state = errors.first().map_or("ready", String::as_str);
@@ -78,6 +87,9 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
             json.array_field("problems", |json| {
                 errors.iter().chain(warnings).for_each(|problem| json.text(problem));
             });
+        }
+        if let Some(staleness) = staleness {
+            json.text_field("staleness", staleness.as_str());
         }
         // After the clock was set back, the gap to log time shrinks by 5 ms a second.
         if apart != 0 {
@@ -115,6 +127,13 @@ impl Problems {
         self.warnings.extend(cluster.problems());
         if host.node.is_leaderless() {
             self.warnings.push(cluster.next_step());
+        }
+    }
+
+    /// The other errors name the cause more exactly.
+    fn of_staleness(&mut self, staleness: Staleness) {
+        if self.errors.is_empty() {
+            self.errors.push(format!("{}: {NOT_CURRENT}", staleness.as_str()));
         }
     }
 

@@ -151,7 +151,7 @@ impl Folder {
     }
 
     /// The end of the valid frames in a log's last segment.
-    pub(crate) fn last_tail(&self, kind: LogKind) -> Result<Tail> {
+    pub fn last_tail(&self, kind: LogKind) -> Result<Tail> {
         let Some(last) = self.segments(kind)?.last() else { return Ok(Tail::default()) };
         let (storage, from) = (Arc::clone(&self.storage), ReadFrom::Position(last.first_position));
         let mut reader = Reader::open_cached(

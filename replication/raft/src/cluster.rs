@@ -259,7 +259,7 @@ impl Cluster {
         self.read_requests.sent_at = self.now.monotonic;
         if self.faults.has(Fault::ReadsWithoutQuorum) && self.is_leader() {
             let index = self.raw.raft.raft_log.committed;
-            self.read_requests.waiting = Some((self.read_requests.newest, index));
+            self.read_requests.confirm(self.read_requests.newest, index);
             return;
         }
         self.read_requests.attempts += u64::from(!self.faults.has(Fault::RepeatsContext));

@@ -11,7 +11,7 @@ use gateway_core::json::TimeUnit;
 use gateway_core::options::Time;
 use gateway_core::state::history_storage::read_checked;
 use gateway_core::state::limits::RateLimitUsage;
-use gateway_core::state::{OrderCore, OrderState, SharedState, ViewCore, Views};
+use gateway_core::state::{OrderCore, OrderState, SharedState, Staleness, ViewCore, Views};
 use gateway_core::wire::fairness::TIME_SLICE;
 use methods::{Kind, Method};
 use protocol::command::key_permission;
@@ -34,6 +34,9 @@ const QUERIES_MAX: usize = 65_536;
 
 /// For this long after an order, its thread runs no query for market data inline.
 const TRADING_FOR: Duration = Duration::from_secs(1);
+
+/// The lag is measured a few times a second, so a node that keeps up shows at most this.
+const USUAL_LAG_MAX: Duration = Duration::from_millis(500);
 
 /// A checked request, on its way to the view thread.
 struct Query {
@@ -77,11 +80,14 @@ pub(crate) fn submit(
     if is_account_data && host.node.is_leaderless() {
         return Err(ApiError::busy());
     }
-    if is_account_data && let Some(error) = host.stale_site_error() {
-        return Err(error);
-    }
-    if endpoint.method.kind() == Kind::PriceQuery && host.is_fenced() {
-        return Err(ApiError::fenced());
+    if (is_account_data || shows_markets(endpoint.method))
+        && let Some(staleness) = host.staleness()
+    {
+        // A standby marks its HTTP responses with its lag.
+        let is_marked = staleness == Staleness::StandbyBehind && !is_account_data && !is_socket;
+        if !is_marked {
+            return Err(staleness.error());
+        }
     }
     let mut query = Query {
         endpoint,
@@ -120,6 +126,29 @@ pub(crate) fn submit(
     Ok(())
 }
 
+/// Whether its response changes with the trading of this exchange.
+fn shows_markets(method: Method) -> bool {
+    let shows_rules = matches!(
+        method,
+        Method::ExchangeInfo
+            | Method::ExecutionRules
+            | Method::ReferencePriceCalculation
+            | Method::DelistSchedule
+            | Method::FundingInfo
+    );
+    let shows_other_venues = matches!(
+        method,
+        Method::FeedStatus
+            | Method::FeedImbalance
+            | Method::FeedBook
+            | Method::FeedHistory
+            | Method::FeedMirror
+    );
+    matches!(method.kind(), Kind::PriceQuery | Kind::PublicQuery)
+        && !shows_rules
+        && !shows_other_venues
+}
+
 /// Applies all events that were published before the request arrived, so that the response includes them.
 fn prepare(core: &mut OrderCore) -> Result<(), ApiError> {
     core.catch_up().map_err(|_| ApiError::shutting_down())?;
@@ -152,7 +181,19 @@ impl Query {
         }));
     }
 
-    fn respond(self, core: &mut ViewCore) {
+    /// Candles and tickers reach up to the time of the query. A node that lags does not know that nothing has traded
+    /// until then.
+    fn limit_to_known_time(&mut self, core: &ViewCore) {
+        if shows_markets(self.endpoint.method)
+            && let Some(lag) = core.shared.host.lag().filter(|lag| lag.time > USUAL_LAG_MAX)
+        {
+            let lag_ns = u64::try_from(lag.time.as_nanos()).unwrap_or(u64::MAX);
+            self.now = core.views.stamp.max(Stamp(self.now.0.saturating_sub(lag_ns))).min(self.now);
+        }
+    }
+
+    fn respond(mut self, core: &mut ViewCore) {
+        self.limit_to_known_time(core);
         while self.caller.is_none() && core.pump_feed() {}
         self.note_read_prices(core);
         let outcome =

@@ -294,8 +294,9 @@ fn serve_streams(
         api.gateway.options.request_bytes_max,
         SUBSCRIPTION_READ_BYTES,
     );
-    let Some(connection) = Connection::open(&api.streams, start, &route, &peer.fairness) else {
-        return *reject(ApiError::shutting_down());
+    let connection = match Connection::open(&api.streams, start, &route, &peer.fairness) {
+        Ok(connection) => connection,
+        Err(error) => return *reject(error),
     };
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();

@@ -57,8 +57,8 @@ impl ListenKeyStreams {
                 is_of_logon: false,
                 filter: Filter::default(),
             };
-            if let Some(reason) = core.shared.cut_off_reason() {
-                subscriber.outbox.close(reason);
+            if let Some(staleness) = core.shared.host.staleness() {
+                subscriber.outbox.close(staleness.close());
             } else if ends > core.client_time() {
                 // It may be subscribed to this account already.
                 let _ = self.users.subscribe(account, listener);
@@ -105,7 +105,7 @@ impl UserStreams for ListenKeyStreams {
     ) -> Result<String, ApiError> {
         let ListenKeyRequest { action, account, api_key, ref listen_key, .. } = *request;
         if action != ListenKeyAction::Close {
-            core.shared.check_not_cut_off()?;
+            core.shared.host.check_is_current()?;
         }
         self.has_recorded_time = core.shared.options.clients_have_recorded_time;
         let now = core.client_time();

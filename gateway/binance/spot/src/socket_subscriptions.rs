@@ -31,7 +31,7 @@ impl UserSubscriptions for SocketSubscriptions {
         let Subscription { outbox, connection, id, unit, sbe, caller, is_of_logon } = subscription;
         let filter = Filter::read(params, &state.market)?;
         let account = may_listen(state, caller)?;
-        state.shared.check_not_cut_off()?;
+        state.shared.host.check_is_current()?;
         if id >= SUBSCRIPTION_ID_MAX {
             return Err(ApiError::new(
                 -2042,

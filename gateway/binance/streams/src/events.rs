@@ -147,7 +147,8 @@ async fn open(
         streams.feeds_began(&views.market, &views.venues);
         listening
     };
-    let _connected = ConnectionGuard { server: Arc::clone(server), id };
+    let connected = ConnectionGuard { server: Arc::clone(server), id };
+    connected.check_is_current()?;
     let unsent = gateway.unsent.share();
     while !server.market.lock().gather(id, &mut start, TIME_SLICE) {
         fairness.yield_now().await;
@@ -168,7 +169,7 @@ async fn open(
         }
         writer.position = Some(own);
     }
-    let resources = Resources { unsent, fairness, _connected, _admitted, _announced };
+    let resources = Resources { unsent, fairness, _connected: connected, _admitted, _announced };
     Ok(Reader::new(queue, start, writer, Some(resources)))
 }
 

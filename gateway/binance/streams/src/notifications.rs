@@ -10,7 +10,6 @@ use protocol::{Event, InstrumentId, Stamp};
 
 use super::elapsed::Elapsed;
 use super::registry::{Streams, send_shutdown};
-use super::source::Source;
 
 impl ClientApi for Streams {
     fn is_idle(&self) -> bool {
@@ -60,12 +59,9 @@ impl ClientApi for Streams {
         self.publish_mirrors(|| views.host.fidelity());
     }
 
-    fn end_market_streams(&mut self, now: Stamp) {
-        for connection in self.connections.values() {
-            let mut sources = connection.names.values().map(|(_, source)| source);
-            if sources.any(|source| matches!(source, Source::Of(..) | Source::Market(_))) {
-                send_shutdown(connection, now, Close::Fenced);
-            }
+    fn end_market_streams(&mut self, now: Stamp, reason: Close) {
+        for connection in self.connections.values().filter(|open| open.needs_current_node()) {
+            send_shutdown(connection, now, reason);
         }
     }
 

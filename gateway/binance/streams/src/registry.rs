@@ -753,6 +753,15 @@ fn is_wanted(subscribers: &mut Subscribers, publisher: &mut Publisher, now: Stam
     !subscribers.is_empty()
 }
 
+impl Connection {
+    /// Whether it must end when the node is not current. The stream `!state` says why the others are silent.
+    pub(super) fn needs_current_node(&self) -> bool {
+        let sources = || self.names.values().map(|(_, source)| source);
+        sources().any(Source::is_market_data)
+            && sources().all(|source| *source != Source::Market(MarketTopic::State))
+    }
+}
+
 /// Sends `serverShutdown` and closes the connection.
 pub(super) fn send_shutdown(connection: &Connection, now: Stamp, reason: Close) {
     let payload = Json::of(connection.unit, |json| payload::server_shutdown(json, now));

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::MessageLimiter;
@@ -60,13 +61,13 @@ impl Drop for Subscriptions {
 }
 
 impl Connection {
-    /// Returns `None` if the gateway has failed.
+    /// Errors: the gateway has failed, or the node is not current.
     pub fn open(
         server: &Arc<StreamServer>,
         start: Start,
         route: &Route,
         fairness: &Fairness,
-    ) -> Option<Connection> {
+    ) -> Result<Connection, ApiError> {
         let outbox = Arc::new(server.gateway.outbox());
         fairness.set_outbox(&outbox);
         let of_users = route.user_data.clone().map(|events| Subscriber {
@@ -75,9 +76,11 @@ impl Connection {
             connection: server.gateway.next_connection(),
             unit: start.unit,
         });
-        let of_market = connect(server, &outbox, &start, route, of_users.as_ref())?;
+        let of_market = connect(server, &outbox, &start, route, of_users.as_ref());
+        let of_market = of_market.ok_or_else(ApiError::shutting_down)?;
         let subscriptions = Subscriptions { of_market, of_users };
-        Some(Connection {
+        subscriptions.of_market.check_is_current()?;
+        Ok(Connection {
             outbox,
             start,
             messages_per_second: route.messages_per_second,

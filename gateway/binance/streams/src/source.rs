@@ -22,6 +22,17 @@ pub(super) enum Source {
     Venues(Box<str>, VenueTopic),
 }
 
+impl Source {
+    /// Whether it shows this exchange's markets.
+    pub(super) fn is_market_data(&self) -> bool {
+        match self {
+            Source::Of(..) | Source::Awaited(_) => true,
+            Source::Market(topic) => !matches!(topic, MarketTopic::State | MarketTopic::Latency),
+            Source::Silent | Source::Venues(..) => false,
+        }
+    }
+}
+
 /// The streams of single instruments, of the whole market, and across venues.
 type AllStreams<'a> = (&'a mut [Vec<SymbolStream>], &'a mut [MarketStream], &'a mut [VenueStream]);
 

@@ -58,8 +58,8 @@ pub trait ClientApi<S = Views>: Send {
     /// fills.
     fn end_user_streams(&mut self, _now: Stamp, _reason: Close) {}
 
-    /// Closes its streams of this exchange's market data. Another site has taken over, so they would stay silent.
-    fn end_market_streams(&mut self, _now: Stamp) {}
+    /// Closes its streams of this exchange's market data. The node is not current, so they would be silent or late.
+    fn end_market_streams(&mut self, _now: Stamp, _reason: Close) {}
 
     /// Whether a request that it has read still waits for its response. A planned stop waits for these.
     fn has_pending_responses(&self) -> bool {

@@ -8,11 +8,12 @@ use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, Inli
 use protocol::command::AccountName;
 use protocol::instrument::AssetName;
 use protocol::{ApiKey, Sequence};
-use status::{ClusterState, CommandTimes, FanoutState, ItchState, Promotion, SiteRole, SiteState};
+use status::{
+    ClusterState, CommandTimes, FanoutState, ItchState, Lag, Promotion, SiteRole, SiteState,
+};
 
 use super::access::TokenGuard;
 use super::rejections::RejectionCount;
-use crate::error::ApiError;
 
 /// The process around the gateway: secrets, randomness, and the state of the node.
 pub struct Host {
@@ -57,23 +58,6 @@ impl Host {
     /// Returns `None` if there is no cluster.
     pub fn cluster_state(&self) -> Option<ClusterState> {
         self.cluster.as_ref()?.state()
-    }
-
-    /// Whether another site has taken over, so that the prices here no longer move.
-    pub fn is_fenced(&self) -> bool {
-        self.node.site_role() == SiteRole::Fenced
-    }
-
-    /// The error for a request about an account, if another site may have changed that long ago.
-    pub fn stale_site_error(&self) -> Option<ApiError> {
-        match self.node.site_role() {
-            SiteRole::Primary => None,
-            SiteRole::Fenced => Some(ApiError::fenced()),
-            SiteRole::Standby => {
-                let site = self.site.as_ref()?;
-                (site.lag()? > site.lag_max()).then(ApiError::standby_behind)
-            }
-        }
     }
 
     /// The fidelity of each mirror; empty without mirrors.
@@ -179,6 +163,8 @@ pub trait Cluster: Send + Sync {
     /// Returns the cluster as this node sees it; `None` if the node has no status yet.
     fn state(&self) -> Option<ClusterState>;
 
+    fn lag(&self) -> Lag;
+
     /// Requests a leadership transfer. `state` shows whether it succeeds.
     fn hand_over(&self, to: u32);
 
@@ -211,9 +197,7 @@ pub trait SiteControl: Send + Sync {
     fn state(&self) -> SiteState;
 
     /// `None` unless this is a standby.
-    fn lag(&self) -> Option<Duration>;
-
-    fn lag_max(&self) -> Duration;
+    fn lag(&self) -> Option<Lag>;
 
     /// Makes this site the primary. It blocks for up to 14 seconds.
     fn promote(&self, force: bool) -> Result<Promotion, String>;

@@ -32,6 +32,7 @@ pub mod request_ids;
 mod shared;
 pub mod signature;
 pub mod stale;
+mod staleness;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -51,5 +52,6 @@ pub use order_core::{OrderCore, placed_orders};
 pub use order_state::OrderState;
 pub use pending::{CommandSender, ExecutedCommand, PendingRequest};
 pub use shared::SharedState;
+pub use staleness::Staleness;
 pub use view_core::{ORDER_BOOKS_UNUSED_MAX, ViewCore, ViewQueue};
 pub use views::Views;

@@ -19,7 +19,6 @@ use crate::latency::Latency;
 use crate::options::{Options, Time};
 use crate::request_log::RequestLog;
 use crate::secret_filter::SECRETS;
-use crate::wire::outbox::Close;
 
 /// The most order-by-order snapshots that are encoded at a time.
 const SNAPSHOTS_MAX: usize = 64;
@@ -128,24 +127,6 @@ impl SharedState {
     /// Stops reading requests and sending their commands.
     pub fn begin_draining(&self) {
         self.is_draining.store(true, Ordering::Release);
-    }
-
-    /// The reason to close user data streams, if other nodes or another site could be trading without this node.
-    pub fn cut_off_reason(&self) -> Option<Close> {
-        self.check_not_cut_off().err()?;
-        Some(match self.host.node.site_role() {
-            SiteRole::Primary => Close::CutOff,
-            SiteRole::Standby => Close::StandbyBehind,
-            SiteRole::Fenced => Close::Fenced,
-        })
-    }
-
-    pub fn check_not_cut_off(&self) -> Result<(), ApiError> {
-        let Host { cluster, node, .. } = self.host.as_ref();
-        if cluster.is_some() && (node.is_leaderless() || node.is_stalled()) {
-            return Err(ApiError::cut_off());
-        }
-        self.host.stale_site_error().map_or(Ok(()), Err)
     }
 
     /// Fails unless this site takes orders.

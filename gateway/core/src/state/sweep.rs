@@ -5,15 +5,16 @@ use protocol::ids::SECOND_NS;
 
 use super::apis::Apis;
 use super::shared::SharedState;
+use super::staleness::Staleness;
 
 #[derive(Debug, Default)]
 pub(super) struct Sweep {
     last: Stamp,
-    was_cut_off: bool,
+    was_stale: bool,
 }
 
 impl Sweep {
-    /// Once a second, lets the APIs clean up, and ends user data streams that may miss fills. `time` is the
+    /// Once a second, lets the APIs clean up, and ends their streams if the node is not current. `time` is the
     /// exchange's time. Returns whether a second has passed.
     pub(super) fn run<S: 'static>(
         &mut self,
@@ -28,13 +29,18 @@ impl Sweep {
             return false;
         }
         self.last = now;
-        let reason = shared.cut_off_reason();
-        let was_cut_off = std::mem::replace(&mut self.was_cut_off, reason.is_some());
-        if was_cut_off && let Some(reason) = reason {
-            apis.each().for_each(|mut api| api.end_user_streams(time, reason));
-        }
-        if shared.host.is_fenced() {
-            apis.each().for_each(|mut api| api.end_market_streams(time));
+        let staleness = shared.host.staleness();
+        // A node that was only paused catches up at once, and its streams miss nothing.
+        let was_stale = std::mem::replace(&mut self.was_stale, staleness.is_some());
+        if let Some(staleness) = staleness {
+            for mut api in apis.each() {
+                if was_stale {
+                    api.end_user_streams(time, staleness.close());
+                }
+                if was_stale || staleness == Staleness::Fenced {
+                    api.end_market_streams(time, staleness.close());
+                }
+            }
         }
         apis.each().for_each(|mut api| api.sweep(now, state));
         true

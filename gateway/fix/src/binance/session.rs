@@ -183,8 +183,8 @@ impl BinanceSession {
         let logon = Logon::check(core, role, message, body, self.has_sbe_requests)?;
         if role != Role::MarketData {
             core.state.shared.check_is_primary()?;
-            core.state.shared.check_not_cut_off()?;
         }
+        core.state.shared.host.check_is_current()?;
         let counts_attempts = logon.is_limited
             && (!self.client.is_local || core.state.shared.options.connects_count_local);
 

@@ -217,9 +217,9 @@ impl ClientApi<OrderState> for Sessions {
         with_reports.for_each(|it| it.sender.log_out(reason.frame().1));
     }
 
-    fn end_market_streams(&mut self, _: Stamp) {
+    fn end_market_streams(&mut self, _: Stamp, reason: Close) {
         let sessions = self.all().filter(|session| session.role == Role::MarketData);
-        sessions.for_each(|session| session.sender.log_out(Close::Fenced.frame().1));
+        sessions.for_each(|session| session.sender.log_out(reason.frame().1));
     }
 
     fn shut_down(&mut self, _: Stamp) {

@@ -182,9 +182,8 @@ impl ClientApi for Connections {
         self.trading.all().for_each(|it| it.close(reason));
     }
 
-    fn end_market_streams(&mut self, _: Stamp) {
-        let text = Close::Fenced.frame().1;
-        self.market_data.values().for_each(|session| session.log_out(text, Close::Fenced));
+    fn end_market_streams(&mut self, _: Stamp, reason: Close) {
+        self.market_data.values().for_each(|session| session.log_out(reason.frame().1, reason));
     }
 
     fn has_pending_responses(&self) -> bool {

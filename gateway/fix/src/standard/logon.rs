@@ -93,7 +93,10 @@ fn start(
         messages_max: is_limited.then_some(MESSAGES_MAX),
     };
     Ok(match client.role {
-        Role::MarketData => Box::new(MarketDataSession::log_on(api, admitted, &logon)),
+        Role::MarketData => {
+            core.state.shared.host.check_is_current().map_err(|error| text_of(&error))?;
+            Box::new(MarketDataSession::log_on(api, admitted, &logon))
+        }
         Role::OrderEntry | Role::DropCopy => {
             Box::new(TradingSession::log_on(api, core, admitted, &logon)?)
         }

@@ -151,6 +151,9 @@ impl Watch {
                 json.object(|json| {
                     self.write(json, sequence, cluster.as_ref(), options);
                     write_sites(json, &core.views.host);
+                    if let Some(staleness) = core.views.host.staleness() {
+                        json.text_field("staleness", staleness.as_str());
+                    }
                 });
             });
         }

@@ -6,6 +6,7 @@
 //! | `status`, `status_publisher`, `view`, `status_logger` | cluster status: shared and logged |
 //! | `health`, `health_exchange` | comparison of clocks, versions and state hashes between nodes |
 //! | `status_exchange` | round trip times, and each node's current capabilities |
+//! | `lag` | how far this node is behind |
 //! | `clocks` | cluster time: the median of the nodes' clocks |
 //! | `snapshot_transfer`, `received_snapshot` | snapshot transfer to a node that is too far behind |
 
@@ -13,6 +14,7 @@ mod clocks;
 pub(crate) mod config;
 pub(crate) mod health;
 mod health_exchange;
+mod lag;
 pub(crate) mod links;
 pub(crate) mod received_snapshot;
 pub(crate) mod snapshot_transfer;

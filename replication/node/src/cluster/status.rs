@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+use std::time::{Duration, Instant};
 
 use replication::{MemberStatus, NodeId};
+use status::Lag;
 
 use super::health::{Health, StateHash, remember};
 use super::view::ClusterView;
@@ -37,6 +39,8 @@ pub(super) struct SharedStatus {
     pub(super) sequence: AtomicU64,
     pub(super) is_leaderless: AtomicBool,
     pub(super) is_split: AtomicBool,
+    /// Readers compare it with their clock, because the log's thread may be blocked.
+    pub(super) confirmation: Mutex<Option<Confirmation>>,
     /// The hash of this node's configuration of the venue.
     venue: AtomicU64,
     secrets: AtomicU64,
@@ -46,6 +50,15 @@ pub(super) struct SharedStatus {
     /// The text that this node's gateway sends to the other gateways, and whether it has changed.
     pub(super) announcement: Mutex<(String, bool)>,
     pub(super) announcements: Mutex<BTreeMap<NodeId, String>>,
+}
+
+/// The last proof that this node has kept up with its cluster.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Confirmation {
+    /// The node has executed everything that any node had acknowledged by then.
+    pub(super) as_of: Instant,
+    /// The lag above which it is not current.
+    pub(super) lag_max: Duration,
 }
 
 pub(crate) type Hashes = VecDeque<StateHash>;
@@ -154,6 +167,14 @@ impl ClusterStatus {
     /// Whether there has been no leader for at least a second.
     pub fn is_leaderless(&self) -> bool {
         self.shared.is_leaderless.load(Ordering::Relaxed)
+    }
+
+    pub fn lag(&self) -> Lag {
+        let confirmation = *lock(&self.shared.confirmation);
+        confirmation.map_or(Lag::UNKNOWN, |Confirmation { as_of, lag_max }| Lag {
+            time: as_of.elapsed(),
+            max: lag_max,
+        })
     }
 
     /// Whether this node and another one follow different leaders, with different histories.

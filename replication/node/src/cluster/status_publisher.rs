@@ -8,9 +8,10 @@ use tracing::warn;
 
 use super::config::ClusterConfig;
 use super::health::NodeStatus;
+use super::lag::LagProbes;
 use super::links::{Links, recover};
 use super::snapshot_transfer::LogGap;
-use super::status::{ClusterStatus, Request, lock, try_lock};
+use super::status::{ClusterStatus, Confirmation, Request, lock, try_lock};
 use super::status_logger::StatusLogger;
 use super::view::ClusterView;
 use crate::flags::Flags;
@@ -21,6 +22,9 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(50);
 /// timeouts.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(1);
 const ELECTIONS_PER_LEADERLESS: u32 = 3;
+/// A node is not current if its lag is above this, and above that many election timeouts.
+const LAG_MAX: Duration = Duration::from_secs(2);
+const ELECTIONS_PER_LAG_MAX: u32 = 5;
 /// Longer than a usual reconnect or resync of a feed, which is not worth a change of leader.
 const MISSING_SOURCE_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -29,6 +33,7 @@ pub(crate) struct StatusPublisher {
     logger: StatusLogger,
     read: ReadIndex,
     requested: u64,
+    lag_probes: LagProbes,
     refreshed_at: Instant,
     gap: Option<LogGap>,
     /// Since when another node has had more mirrored sources than this leader.
@@ -53,6 +58,7 @@ impl StatusPublisher {
             logger,
             read,
             requested: 0,
+            lag_probes: LagProbes::default(),
             refreshed_at: now,
             gap,
             outdone_since: None,
@@ -141,8 +147,25 @@ impl StatusPublisher {
         self.gap
     }
 
-    /// Publishes the current status. Returns true if another thread may be waiting for the change.
-    pub(crate) fn publish(&mut self, log: &dyn Replication, links: &mut Links) -> bool {
+    fn measure_lag(&mut self, status: &Status, executed: u64, now: Instant) {
+        self.lag_probes.send(now, || self.cluster_status.request_read_index());
+        if let Some(mut confirmation) = try_lock(&self.cluster_status.shared.confirmation)
+            && let Some(as_of) = self.lag_probes.complete(status.read, executed)
+        {
+            let election_timeout = Duration::from_nanos(status.election.timeout_ns);
+            let lag_max = LAG_MAX.max(ELECTIONS_PER_LAG_MAX * election_timeout);
+            *confirmation = Some(Confirmation { as_of, lag_max });
+        }
+    }
+
+    /// Publishes the current status. `executed` is the engine's last command. Returns true if another thread may be
+    /// waiting for the change.
+    pub(crate) fn publish(
+        &mut self,
+        log: &dyn Replication,
+        links: &mut Links,
+        executed: u64,
+    ) -> bool {
         let (status, now) = (log.status(), Instant::now());
         let has_new_read_index = status.read != self.read;
         if has_new_read_index {
@@ -152,6 +175,9 @@ impl StatusPublisher {
                 .shared
                 .read_completed
                 .store(status.read.request_id, Ordering::Release);
+        }
+        if has_new_read_index || now.duration_since(self.refreshed_at) >= REFRESH_INTERVAL {
+            self.measure_lag(&status, executed, now);
         }
         if now.duration_since(self.refreshed_at) >= REFRESH_INTERVAL {
             self.check_for_gap(&status);

@@ -95,6 +95,11 @@ impl NodeHandle {
         self.cluster_status.as_ref().is_some_and(ClusterStatus::is_leaderless)
     }
 
+    /// How far this node is behind its cluster. A single node is never behind.
+    pub fn lag(&self) -> status::Lag {
+        self.cluster_status.as_ref().map(ClusterStatus::lag).unwrap_or_default()
+    }
+
     /// Requests a leadership transfer. The cluster view shows whether it took effect.
     pub fn hand_over(&self, to: NodeId) {
         if let Some(cluster_status) = &self.cluster_status {

@@ -207,7 +207,9 @@ impl Ingest {
         self.publish();
         if let (Some(status_publisher), Some(links)) = (&mut self.status_publisher, &mut self.links)
         {
-            self.has_status_change = status_publisher.publish(self.replication.as_ref(), links);
+            let executed = self.cursors.load(CursorKind::Applied).sequence;
+            self.has_status_change =
+                status_publisher.publish(self.replication.as_ref(), links, executed);
             if let Some(gap) = status_publisher.gap() {
                 bail!(gap);
             }

@@ -1,6 +1,8 @@
 //! Read index requests, for linearizable reads. A node that has executed up to the read index has seen every
 //! command that any node responded to before the request.
 
+use std::collections::VecDeque;
+
 use raft::Ready;
 
 use crate::ReadIndex;
@@ -13,8 +15,9 @@ const RETRY_NS: u64 = 50_000_000;
 pub(super) struct ReadIndexRequests {
     pub(super) newest: u64,
     pub(super) sent_at: u64,
-    /// The id and read index of a request that the leader has confirmed, until that index is committed here.
-    pub(super) waiting: Option<(u64, u64)>,
+    /// The id and read index of requests that the leader has confirmed, until that index is committed here: the oldest
+    /// and the newest. With only the newest, a node that stays behind would complete none.
+    waiting: VecDeque<(u64, u64)>,
     pub(super) completed: ReadIndex,
     pub(super) attempts: u64,
 }
@@ -24,7 +27,7 @@ impl ReadIndexRequests {
     pub(super) fn is_overdue(&self, now: u64) -> bool {
         let ReadIndexRequests { newest, sent_at, completed, waiting, .. } = self;
         let is_open = completed.request_id < *newest
-            && waiting.is_none_or(|(confirmed, _)| confirmed < *newest);
+            && waiting.back().is_none_or(|(confirmed, _)| confirmed < newest);
         is_open && now.saturating_sub(*sent_at) >= RETRY_NS
     }
 
@@ -43,19 +46,24 @@ impl ReadIndexRequests {
             // The leader may still respond to a request that this node sent before its last restart.
             let Some(request_id) = state.request_ctx.strip_prefix(&start) else { continue };
             let request_id = request_id.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
-            if self.waiting.is_none_or(|(waiting, _)| waiting <= request_id) {
-                self.waiting = Some((request_id, state.index));
-            }
+            self.confirm(request_id, state.index);
         }
     }
 
-    /// Completes the waiting request once its index is committed on this node.
+    pub(super) fn confirm(&mut self, request_id: u64, index: u64) {
+        let newest = self.waiting.back().map_or(self.completed.request_id, |(id, _)| *id);
+        if request_id > newest {
+            self.waiting.truncate(1);
+            self.waiting.push_back((request_id, index));
+        }
+    }
+
+    /// Completes the waiting requests whose index is committed on this node.
     pub(super) fn complete(&mut self, committed: &FrameEnd) {
-        if let Some((request_id, index)) = self.waiting
-            && index <= committed.index
+        while let Some((request_id, _)) =
+            self.waiting.pop_front_if(|(_, index)| *index <= committed.index)
         {
             assert!(request_id <= self.newest, "a response to a request that was never sent");
-            self.waiting = None;
             self.completed = ReadIndex { request_id, sequence: committed.sequence };
         }
     }

@@ -77,6 +77,7 @@ mod sessions;
 mod shutdown;
 mod socket;
 mod sockets;
+mod staleness;
 mod standby;
 mod tls;
 mod top;

@@ -6,7 +6,7 @@ use binance_streams::generate_listen_key;
 use binance_streams::{ListenKeyAction, ListenKeyRequest, Name, Request, Subscriber, UserStreams};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::{ClientApi, ViewCore, Views};
+use gateway_core::state::{ClientApi, Staleness, ViewCore, Views};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
 use protocol::{ApiKey, Event, Stamp};
@@ -93,7 +93,7 @@ impl UserStreams for FuturesUserStreams {
             self.expire_listen_key(&text, core.now());
             return Ok("{}".to_owned());
         }
-        core.shared.check_not_cut_off()?;
+        core.shared.host.check_is_current()?;
         self.keys.keep(&text, &owner, now);
         Ok(Json::of(TimeUnit::Millisecond, |json| json.text_field("listenKey", &text)))
     }
@@ -108,7 +108,7 @@ impl UserStreams for FuturesUserStreams {
 
     fn follow(&mut self, core: &ViewCore, to: &Subscriber, request: &Request, is_combined: bool) {
         match request {
-            Request::Subscribe(names) => match core.shared.cut_off_reason() {
+            Request::Subscribe(names) => match core.shared.host.staleness().map(Staleness::close) {
                 Some(reason) => to.outbox.close(reason),
                 None => self.subscribe(core, to, names, is_combined),
             },

@@ -27,11 +27,13 @@ pub enum Close {
     OnlyInvalidRequests,
     /// Its client is banned.
     Banned,
-    /// Its node cannot follow the others, so its user data would be incomplete.
+    /// Its node cannot follow the others, so its streams would be incomplete.
     CutOff,
+    /// Its node follows the others too slowly, so its streams would be late.
+    Behind,
     /// Another site has taken over.
     Fenced,
-    /// This standby's lag is above its limit, so its user data would be late.
+    /// This standby's lag is above its limit, so its streams would be late.
     StandbyBehind,
     /// The exchange stops.
     ShuttingDown,
@@ -64,6 +66,7 @@ impl Close {
             Close::OnlyInvalidRequests => (1008, "too many invalid requests in a row"),
             Close::Banned => (1008, "banned: see the previous response for the end of the ban"),
             Close::CutOff => (1013, "this node is cut off from its cluster: connect to another"),
+            Close::Behind => (1013, "this node is too far behind its cluster: connect to another"),
             Close::Fenced => {
                 (1013, "this exchange is fenced: connect to the site that has taken over")
             }

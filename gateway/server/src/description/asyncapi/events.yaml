@@ -374,6 +374,7 @@ components:
         node: { type: integer }
         term: { type: integer }
         kills: { type: boolean, description: "Whether `POST cluster/kill` is enabled" }
+        staleness: { enum: [cutOff, behind, fenced], description: "Only if the node is not current" }
         site: { type: object, description: "As `GET /admin/v1/standby`. Only with a standby, or after a fence" }
         nodes: { type: array, items: { type: object }, description: "`node`, `role`, `address`, and `behind`: the frames that it lacks" }
         changes: { type: array, items: { type: object }, description: "The newest 64 changes of a role: `time`, `node`, `role`, `term`, and `pauseUs` without a leader before it" }

@@ -414,4 +414,5 @@
       properties:
         state: { type: string }
         problems: { type: array, items: { type: string } }
+        staleness: { enum: [cutOff, behind, fenced], description: "Only if the node is not current" }
         clockApartMs: { type: integer }
