@@ -150,7 +150,12 @@ export function connect() {
     reconnect();
   };
   for (const each of mine) each.onclose = end;
-  feed.onmessage = (message) => handleStream(parseJson(message.data));
+  feed.onmessage = (message) => {
+    const parsed = parseJson(message.data);
+    // A node that stops waits until its clients have left.
+    if (parsed.stream === '!serverShutdown') end();
+    else handleStream(parsed);
+  };
   api.onmessage = (message) => handleApi(parseJson(message.data));
   feed.onopen = () => setLive(true);
   api.onopen = () => void logOn();

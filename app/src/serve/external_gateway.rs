@@ -124,6 +124,9 @@ fn serve(
     }
     remove_ready_file(start.args);
     let bots = gateway_thread.stop_bots();
+    if signals.stop.load(Ordering::Acquire) {
+        gateway_thread.give_notice(|| {});
+    }
     gateway_thread.stop().context("this gateway cannot go on; start it again").and(bots)
 }
 

@@ -5,10 +5,11 @@ use std::os::fd::OwnedFd;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
+use std::time::Instant;
 
 use anyhow::{Result, anyhow, ensure};
 use bus::{EventReader, FeedReader, Readers, Slot};
-use cli_support::text::shell_word;
+use cli_support::text::{count, shell_word};
 use config::Durability;
 use gateway::Apis;
 use gateway_core::options::Time;
@@ -28,7 +29,7 @@ use protocol::command::Origin;
 use sdk::Credentials;
 use store::Lock;
 use tokio::sync::watch;
-use tracing::warn;
+use tracing::{info, warn};
 
 use super::bots::Bots;
 use super::demo_tls::{self, Ed25519Key};
@@ -433,6 +434,24 @@ impl GatewayThread {
 
     pub(super) fn stop_bots(&mut self) -> Result<()> {
         self.bots.take().map_or(Ok(()), Bots::stop)
+    }
+
+    /// Announces the stop, calls `hand_over`, and serves until the clients have left. Without a time for that, it does
+    /// nothing.
+    pub(super) fn give_notice(&self, hand_over: impl FnOnce()) {
+        let Some(gateway) = self.gateway.upgrade() else { return };
+        let time = gateway.notice_time();
+        // A gateway that waits for the disk may hold its locks.
+        if time.is_zero() || gateway.host.node.is_stalled() {
+            return;
+        }
+        let deadline = Instant::now() + time;
+        info!("stopping: clients have {} ms to move to another node", time.as_millis());
+        gateway.announce_stop();
+        hand_over();
+        if let left @ 1.. = gateway.wait_for_clients(deadline) {
+            info!("closing {} that stayed", count(left, "connection"));
+        }
     }
 
     /// Stops accepting requests and completes those in flight. Returns the gateway, whose views are still valid.

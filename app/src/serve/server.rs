@@ -257,7 +257,7 @@ impl Server {
         }
     }
 
-    /// Shuts down in order: stops accepting requests, completes those in flight, and takes a snapshot.
+    /// Shuts down in order: tells the clients, stops accepting requests, completes those in flight, and takes a snapshot.
     pub(super) fn stop(mut self, start: &Startup<'_>, outcome: Result<()>) -> Result<()> {
         // That is an orderly stop, with a snapshot.
         if outcome.as_ref().is_err_and(|error| error.is::<Restart>()) {
@@ -272,6 +272,12 @@ impl Server {
             self.supervisor.as_ref().map_or(Ok(()), Supervisor::check)?;
         }
         let bots = self.client_gateway.as_mut().map_or(Ok(()), GatewayThread::stop_bots);
+        // In a cluster the next leader mirrors. A single node goes on as long as it has clients.
+        let replaced_mirrors = self.mirrors.take_if(|_| !start.is_single_node());
+        let outcome = replaced_mirrors.map_or(Ok(()), MirrorRunner::stop).and(outcome);
+        if let Some(gateway) = self.client_gateway.as_ref().filter(|_| outcome.is_ok()) {
+            gateway.give_notice(|| cluster::hand_over_leadership(&self.running.handle()));
+        }
         let outcome = self.mirrors.map_or(Ok(()), MirrorRunner::stop).and(outcome);
         let feed = self.feed_adapter.map_or(Ok(()), RunningFeed::stop);
         cluster::hand_over_leadership(&self.running.handle());

@@ -5,7 +5,6 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
-use std::time::Duration;
 
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState};
 use parking_lot::{Mutex, MutexGuard};
@@ -16,7 +15,7 @@ use crate::options::{Options, Time};
 use crate::state::{
     EventLogError, Host, Link, OrderCore, SharedState, ViewCore, ViewQueue, WakeSignal,
 };
-use crate::wire::fairness::{Fairness, Scheduler, TIME_SLICE};
+use crate::wire::fairness::{Fairness, Scheduler, SocketCounter, TIME_SLICE};
 use crate::wire::outbox::{Outbox, ReadPause, UNSENT_BYTES_EACH, UNSENT_BYTES_MAX};
 use crate::wire::pool::Pool;
 
@@ -57,6 +56,8 @@ pub struct Gateway {
     pub doomed: AtomicU32,
     /// Held during a revert, a price move or a fill.
     pub admin_task: tokio::sync::Mutex<()>,
+    /// A planned stop waits for these, and for those that [`Gateway::admit`] counts.
+    pub fix_connections: Arc<SocketCounter>,
     connections: Arc<AtomicUsize>,
     next_connection: AtomicU64,
 }
@@ -87,6 +88,7 @@ impl Gateway {
             unsent: Pool::new(UNSENT_BYTES_MAX, UNSENT_BYTES_EACH),
             doomed: AtomicU32::new(0),
             admin_task: tokio::sync::Mutex::default(),
+            fix_connections: Arc::default(),
             connections: Arc::default(),
             next_connection: AtomicU64::new(1),
         }
@@ -157,34 +159,6 @@ impl Gateway {
         if self.options.time == Time::Machine { self.orders(0).link.clock_apart_ms() } else { 0 }
     }
 
-    /// Whether any request that was read still waits for its response. The caller must hold no lock.
-    pub fn has_pending_responses(&self) -> bool {
-        for thread in &self.order_threads {
-            let core = thread.lock();
-            if !core.pending.is_empty() || core.apis.each().any(|api| api.has_pending_responses()) {
-                return true;
-            }
-        }
-        // The view thread builds some responses after their commands have ended, so it is checked last.
-        let Ok(views) = self.current_views() else { return false };
-        self.view_queue.job_count() > 0 || views.apis.each().any(|api| api.has_pending_responses())
-    }
-
-    /// Notifies every client that the exchange stops. Requests that are still pending get "outcome unknown".
-    pub fn shut_down(&self) {
-        self.shared.begin_draining();
-        for thread in &self.order_threads {
-            thread.lock().time_out(Duration::ZERO);
-        }
-        let views = self.current_views().unwrap_or_else(|_| self.views());
-        let now = views.now();
-        views.apis.each().for_each(|mut api| api.shut_down(now));
-        drop(views);
-        for thread in &self.order_threads {
-            thread.lock().apis.each().for_each(|mut api| api.shut_down(now));
-        }
-    }
-
     /// Like [`Gateway::current_views`], after the gateway's threads have ended. Waiting queries are dropped.
     pub fn final_views(&self) -> Result<ViewGuard<'_>, EventLogError> {
         self.order_threads.iter().try_for_each(|thread| thread.lock().catch_up())?;
@@ -237,13 +211,12 @@ pub struct OrderGuard<'a> {
 
 impl OrderGuard<'_> {
     /// Whether a connection must wait before its next request: for responses, for a query, or for the views to catch
-    /// up. Its outbox wakes it afterwards. During a stop no further request is read.
+    /// up. Its outbox wakes it afterwards.
     #[inline]
     pub fn must_pause(&self, outbox: &Arc<Outbox>) -> bool {
         let has_too_many_pending = self.pending.len() >= self.state.shared.options.in_flight_max
             && outbox.pending_count() >= PENDING_PER_CONNECTION;
         has_too_many_pending
-            || self.state.shared.is_draining()
             || outbox.is_reading_paused()
             || self.hold_back(|| ReadPause::of(outbox))
     }

@@ -21,6 +21,7 @@ pub mod price_source;
 pub mod request_log;
 pub mod secret_filter;
 pub mod state;
+mod stop;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 pub mod wire;
@@ -29,6 +30,6 @@ pub use gateway::Gateway;
 pub use options::{Options, Role};
 pub use state::{
     EventLink, EventLogError, ExplainError, FeedLink, FeedPollResult, Host, Link, NodeState,
-    RingFull, Views, WakeSignal, host::ReportState,
+    RingFull, StopNotice, Views, WakeSignal, host::ReportState,
 };
 pub use wire::fairness::SocketCounter;

@@ -81,6 +81,8 @@ pub struct Options {
     pub in_flight_max: usize,
     /// A socket on which nothing is read or written for this long is closed, unless it waits for a response.
     pub idle_timeout: Duration,
+    /// The longest time between the announcement of a stop and the stop; `None`: only a cluster gives notice.
+    pub stop_notice: Option<Duration>,
     /// Under load, a user data event waits at most this long for the next response; zero switches it off.
     pub event_hold: Duration,
     /// Threads that serve requests; at least 1.
@@ -172,6 +174,7 @@ impl Default for Options {
             pending_max: 65_536,
             in_flight_max: 1_024,
             idle_timeout: Duration::from_secs(75),
+            stop_notice: None,
             event_hold: Duration::from_millis(1),
             order_threads: 1,
             writers: 0,

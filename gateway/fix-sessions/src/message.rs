@@ -68,6 +68,13 @@ impl Outgoing {
         })
     }
 
+    pub fn news(headline: &str, text: &str) -> Outgoing {
+        Outgoing::new(msg_type::NEWS, |fields| {
+            fields.text(tag::HEADLINE, headline).number(tag::NO_LINES_OF_TEXT, 1);
+            write_text(fields, text);
+        })
+    }
+
     /// A BusinessMessageReject for a type of message that this port does not support.
     pub fn unsupported(number: u32, rejected_type: &str, text: &str) -> Outgoing {
         Outgoing::business_reject(number, rejected_type, b'3', text)

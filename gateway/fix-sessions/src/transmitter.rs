@@ -37,15 +37,11 @@ impl Transmit<'_> {
     /// A News message in place of the first message that is no longer kept. A gap fill alone would hide the loss.
     fn not_kept(numbers: RangeInclusive<u32>) -> Transmit<'static> {
         let (first, last) = numbers.into_inner();
-        let message = Outgoing::new(msg_type::NEWS, |fields| {
-            fields.text(tag::HEADLINE, "Messages are no longer kept");
-            fields.number(tag::NO_LINES_OF_TEXT, 1);
-            let text = format!(
-                "Messages {first} to {last} cannot be resent. Query your orders and trades to find out what \
-                 they reported."
-            );
-            fields.text(tag::TEXT, text);
-        });
+        let text = format!(
+            "Messages {first} to {last} cannot be resent. Query your orders and trades to find out what \
+             they reported."
+        );
+        let message = Outgoing::news("Messages are no longer kept", &text);
         Transmit { first_sent: Some(Stamp::NEVER), ..Transmit::of(first, message) }
     }
 

@@ -61,6 +61,7 @@ async fn open(fix: Arc<Fix>, faults: Option<Arc<Faults>>, role: Role, accepted: 
         () = stopped(&fix.gateway) => None,
     };
     if let Some((socket, peer)) = opened {
+        let _counted = fix.gateway.fix_connections.begin();
         // Boxed here, so that connections that send nothing use no memory for it.
         Box::pin(Task::new(&fix, faults.as_deref(), role, socket, &peer).serve()).await;
     }
@@ -297,7 +298,10 @@ impl<'a> Task<'a> {
         !core.must_pause(outbox)
             && !outbox.is_closed()
             && !self.interceptor.as_ref().is_some_and(FixInterceptor::is_full)
-            && self.session.as_ref().is_none_or(|(session, _)| session.is_reading())
+            && self.session.as_ref().is_none_or(|(session, _)| {
+                // An order that is sent again is executed, where a stop would reject it.
+                session.is_reading() && !(core.state.shared.is_draining() && session.is_resumable())
+            })
     }
 
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.

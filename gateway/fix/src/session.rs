@@ -39,7 +39,7 @@ impl Client {
         rejection: Option<ApiError>,
     ) -> Result<(), ApiError> {
         rejection.map_or(Ok(()), Err)?;
-        if core.state.shared.is_draining() || core.catch_up().is_err() {
+        if core.state.shared.is_stopping() || core.catch_up().is_err() {
             return Err(ApiError::shutting_down());
         }
         if !core.state.shared.options.rate_limits {
@@ -55,6 +55,9 @@ impl Client {
         })
     }
 }
+
+/// The Headline of the News that announces a stop. The text is Binance's.
+pub(crate) const STOP_HEADLINE: &str = "Your connection is about to be closed. Please reconnect.";
 
 /// SendingTime is the machine's time also in a recorded market, because FIX engines compare it with their clock.
 pub(crate) fn machine_time() -> Stamp {
@@ -104,6 +107,11 @@ pub trait Session: Send {
     /// Whether it takes messages now. If not, they wait in the socket.
     fn is_reading(&self) -> bool {
         true
+    }
+
+    /// Whether its client sends the messages again that were not read, once it has logged on elsewhere.
+    fn is_resumable(&self) -> bool {
+        false
     }
 
     fn cancels_on_disconnect(&self) -> bool {

@@ -3,6 +3,7 @@
 use std::io;
 use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Router;
 use axum::body::Body;
@@ -10,12 +11,13 @@ use axum::extract::ConnectInfo;
 use axum::http::header::CONNECTION;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
-use gateway_core::Host;
+use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::latency::RequestTiming;
+use gateway_core::state::SharedState;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::http::{error_response, json};
-use gateway_core::wire::listener::{Connection, Peer, Port, Security};
+use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
 use gateway_core::wire::threads::Thread;
 use gateway_faults::{Disconnect, Faults, handle_http, is_intercepted};
 use hyper::body::Incoming;
@@ -24,35 +26,40 @@ use hyper::service::{Service, service_fn};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use status::SiteRole;
-use tokio::time::Instant;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
 
 /// The size limit of a request's headers, in addition to that of its query.
 pub(crate) const HEADERS_BYTES_MAX: usize = 32 * 1024;
 /// The path prefix of the admin API.
 const ADMIN: &str = "/admin/v1/";
 const LAG_HEADER: &str = "x-outcry-lag-ms";
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The routes of a port, and the fault injection in front of them if that is enabled.
 #[derive(Clone)]
 pub(crate) struct App {
     routes: TowerToHyperService<Router>,
     faults: Option<Arc<Faults>>,
-    /// Set on a standby, whose responses carry its lag.
-    standby: Option<Arc<Host>>,
+    /// `None` on the fallback server and on lanes.
+    gateway: Option<Arc<SharedState>>,
 }
 
 impl App {
     pub(crate) fn new(routes: Router, faults: Option<Arc<Faults>>) -> App {
-        App { routes: TowerToHyperService::new(routes), faults, standby: None }
+        App { routes: TowerToHyperService::new(routes), faults, gateway: None }
     }
 
-    pub(crate) fn with_lag_of(self, host: &Arc<Host>) -> App {
-        let standby = (host.node.site_role() == SiteRole::Standby).then(|| Arc::clone(host));
-        App { standby, ..self }
+    pub(crate) fn of(self, gateway: &Gateway) -> App {
+        App { gateway: Some(Arc::clone(&gateway.shared)), ..self }
     }
 
+    /// The responses of a standby carry its lag.
     fn lag_ms(&self) -> Option<u64> {
-        Some(self.standby.as_ref()?.lag()?.time.as_millis() as u64)
+        let host = &self.gateway.as_ref()?.host;
+        let lag =
+            host.site.as_ref().filter(|_| host.node.site_role() == SiteRole::Standby)?.lag()?;
+        Some(lag.time.as_millis() as u64)
     }
 
     async fn call(&self, peer: &Peer, request: hyper::Request<Incoming>) -> io::Result<Response> {
@@ -71,34 +78,52 @@ impl App {
     }
 }
 
-/// Accepts connections and serves each in its own task, until the gateway stops.
+/// Accepts connections and serves each in its own task, until `stopping`. Then it closes the port. With a `grace`,
+/// the connections that are open by then get that long to send a request.
 pub(crate) async fn accept(
     mut port: Port,
     app: App,
     head_bytes_max: usize,
-    stopping: tokio::sync::watch::Receiver<bool>,
+    stopping: watch::Receiver<bool>,
+    grace: Duration,
 ) {
     let mut http = http1::Builder::new();
     http.max_buf_size(head_bytes_max);
-    loop {
-        let accepted = tokio::select! {
-            accepted = port.accept() => accepted,
-            () = stopped(stopping.clone()) => return,
-        };
-        let (app, http, stopping) = (app.clone(), http.clone(), stopping.clone());
+    // The connections close when this is dropped.
+    let (_open, closing) = watch::channel(false);
+    let serve = |accepted: Accepted| {
+        let (app, http, closing) = (app.clone(), http.clone(), closing.clone());
         accepted.placement().spawn(
             Thread::Orders,
             Box::pin(async move {
                 let opened = tokio::select! {
                     opened = accepted.open() => opened,
-                    () = stopped(stopping.clone()) => None,
+                    () = stopped(closing.clone()) => None,
                 };
                 if let Some((connection, peer)) = opened {
                     // Boxed here, so that connections that send nothing use no memory for it.
-                    Box::pin(serve_connection(&http, &app, connection, peer, stopping)).await;
+                    Box::pin(serve_connection(&http, &app, connection, peer, closing)).await;
                 }
             }),
         );
+    };
+    loop {
+        tokio::select! {
+            accepted = port.accept() => serve(accepted),
+            () = stopped(stopping.clone()) => break,
+        }
+    }
+    if !grace.is_zero() {
+        let drain_watch = port.drain_watch();
+        port.close().into_iter().for_each(serve);
+        wait_while(grace, || !drain_watch.is_drained()).await;
+    }
+}
+
+pub(crate) async fn wait_while(timeout: Duration, condition: impl Fn() -> bool) {
+    let deadline = Instant::now() + timeout;
+    while condition() && Instant::now() < deadline {
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -108,7 +133,7 @@ async fn serve_connection(
     app: &App,
     connection: Connection,
     peer: Peer,
-    stopping: tokio::sync::watch::Receiver<bool>,
+    stopping: watch::Receiver<bool>,
 ) {
     let service = service_fn(|request| handle_request(app, &peer, request));
     let served = http.serve_connection(TokioIo::new(connection), service);
@@ -129,7 +154,8 @@ async fn handle_request(
 ) -> io::Result<Response> {
     let fairness = &peer.fairness;
     fairness.on_request_head(head_bytes(&request));
-    peer.placement.move_to(thread_of(request.uri().path())).await;
+    let thread = thread_of(request.uri().path());
+    peer.placement.move_to(thread).await;
     fairness.yield_if_due().await;
     if matches!(peer.security, Security::Forbidden) {
         return Ok(tls_required());
@@ -161,7 +187,16 @@ async fn handle_request(
     // The rest of such a body is not read, so the connection must close.
     let is_cut = [StatusCode::REQUEST_TIMEOUT, StatusCode::PAYLOAD_TOO_LARGE];
     let is_cut = is_cut.contains(&response.status());
-    if fairness.record_validity(fault, Instant::now()).is_some() || peer.is_spare || is_cut {
+    let mut must_close =
+        fairness.record_validity(fault, Instant::now()).is_some() || peer.is_spare || is_cut;
+    if let Some(gateway) = app.gateway.as_ref().filter(|gateway| gateway.is_stopping()) {
+        // The next request then opens a new connection, which a load balancer can send elsewhere.
+        must_close |= response.status() != StatusCode::SWITCHING_PROTOCOLS;
+        if thread == Thread::Orders && !is_reserved_path && !response.status().is_server_error() {
+            gateway.count_request_since_notice();
+        }
+    }
+    if must_close {
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     }
     fairness.on_response(measured);
@@ -198,7 +233,7 @@ pub(crate) async fn healthy() -> Response {
     json(StatusCode::OK, "{}".to_owned())
 }
 
-pub(crate) async fn stopped(mut stopping: tokio::sync::watch::Receiver<bool>) {
+pub(crate) async fn stopped(mut stopping: watch::Receiver<bool>) {
     // If the sender is dropped, that also means stop.
     let _ = stopping.wait_for(|stop| *stop).await;
 }

@@ -19,13 +19,15 @@ use gateway_core::wire::threads::Threads;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy};
+use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, wait_while};
 use crate::{admin, readiness};
 
 /// The gateway counts as blocked when it has had no heartbeat, and the disk has been busy, for this long.
 const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(250);
-/// Connections have this long to end when the gateway takes over.
+/// When the gateway takes over, a connection that was just accepted has this long to send its request.
+const LAST_REQUESTS_TIME: Duration = Duration::from_millis(20);
+/// Then connections have this long to end.
 const DRAIN: Duration = Duration::from_millis(100);
 const DRAIN_POLL: Duration = Duration::from_millis(10);
 
@@ -114,11 +116,8 @@ impl Fallback {
             .with_state(Arc::clone(self));
         let port = Port::new(listener, &self.known().options, &Arc::default(), Threads::current());
         let drain_watch = port.drain_watch();
-        accept(port, App::new(app, None), HEADERS_BYTES_MAX, until).await;
-        let ended = Instant::now();
-        while !drain_watch.is_drained() && ended.elapsed() < DRAIN {
-            tokio::time::sleep(DRAIN_POLL).await;
-        }
+        accept(port, App::new(app, None), HEADERS_BYTES_MAX, until, LAST_REQUESTS_TIME).await;
+        wait_while(DRAIN, || !drain_watch.is_drained()).await;
     }
 
     fn unavailable(&self) -> Response {

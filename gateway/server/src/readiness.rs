@@ -147,7 +147,7 @@ impl Problems {
 
     fn of_node(&mut self, gateway: &Gateway, node: &NodeState) {
         self.of_host(&gateway.host);
-        if gateway.shared.is_draining() {
+        if gateway.shared.is_stopping() {
             self.errors.push("draining".to_owned());
         } else if !node.is_running {
             self.errors.push("halted: the node has failed, its log says why".to_owned());

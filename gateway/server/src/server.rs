@@ -28,17 +28,17 @@ use tokio::net::unix::pipe;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
 
 use crate::apis::Apis;
-use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped};
+use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped, wait_while};
 use crate::{admin, description, metrics, readiness, sse, tasks, web_ui};
 
+/// A load balancer may send requests until the port closes. After a notice, those that are on their way are served.
+const LAST_REQUESTS_TIME: Duration = Duration::from_millis(100);
 /// At shutdown, pending requests have this long to get their responses.
 const RESPONSES_TIMEOUT: Duration = Duration::from_secs(5);
 /// Then connections have this long to close. Those that are left are dropped.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(1_500);
-const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Returns the runtime of one thread.
 pub fn runtime() -> io::Result<Runtime> {
@@ -140,6 +140,7 @@ async fn serve(
     let port = Port::new(listener, &gateway.options, &gateway.scheduler, threads);
     let (stopping, drain_watch) = (gateway.stopping.clone(), port.drain_watch());
     let head_bytes_max = gateway.options.request_bytes_max + HEADERS_BYTES_MAX;
+    let grace = gateway.notice_time().min(LAST_REQUESTS_TIME);
     let roles: Vec<_> = fix_ports.iter().map(|it| it.0).collect();
     for (role, listener) in fix_ports {
         let port = port.lanes(&gateway.options).open_other(listener);
@@ -147,16 +148,16 @@ async fn serve(
     }
     for listener in extra_ports {
         let port = port.lanes(&gateway.options).open_other(listener);
-        let app = App::new(routes.clone(), faults.clone()).with_lag_of(&gateway.host);
-        tokio::spawn(accept(port, app, head_bytes_max, stopping.clone()));
+        let app = App::new(routes.clone(), faults.clone()).of(gateway);
+        tokio::spawn(accept(port, app, head_bytes_max, stopping.clone(), grace));
     }
     if let Some(faults) = &faults {
         let lanes = port.lanes(&gateway.options);
         serve_lanes(faults, Arc::clone(&apis.fix), routes.clone(), lanes, roles, head_bytes_max);
     }
     let drained = async {
-        let app = App::new(routes, faults.clone()).with_lag_of(&gateway.host);
-        accept(port, app, head_bytes_max, stopping.clone()).await;
+        let app = App::new(routes, faults.clone()).of(gateway);
+        accept(port, app, head_bytes_max, stopping.clone(), grace).await;
         faults.iter().for_each(|it| it.stop_lanes());
         gateway.shared.begin_draining();
         let may_respond =
@@ -168,13 +169,6 @@ async fn serve(
     tokio::select! {
         () = drained => Ok(()),
         Some(broken) = pumps.join_next() => Err(broken.unwrap_or_else(|it| EventLogError(it.to_string()))),
-    }
-}
-
-async fn wait_while(timeout: Duration, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + timeout;
-    while condition() && Instant::now() < deadline {
-        sleep(DRAIN_POLL_INTERVAL).await;
     }
 }
 
@@ -197,7 +191,7 @@ fn serve_lanes(
             }
             let (port, app) = (lanes.open(http, number), App::new(routes.clone(), Some(faults)));
             tokio::spawn(async move {
-                accept(port, app, head_bytes_max, stopping).await;
+                accept(port, app, head_bytes_max, stopping, Duration::ZERO).await;
                 fix_tasks.shutdown().await;
             })
         });

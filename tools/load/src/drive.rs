@@ -55,6 +55,8 @@ const DISCONNECT_DRAIN: Duration = Duration::from_millis(200);
 
 const PROGRESS_NS: u64 = 1_000_000_000;
 
+const STOP_NOTICE: &[u8] = br#"{"event":{"e":"serverShutdown""#;
+
 /// The number that marks an unused entry of the in-flight table.
 const FREE: u64 = u64::MAX;
 
@@ -68,6 +70,8 @@ struct Connection {
     account: usize,
     /// The first connection of its account. Its user data stream reports which orders have left the book.
     is_primary: bool,
+    /// The server has announced that it stops.
+    has_stop_notice: bool,
     /// `None` on the WebSocket API.
     fix: Option<FixLink>,
 }
@@ -461,6 +465,7 @@ impl Connection {
             written: 0,
             account,
             is_primary: true,
+            has_stop_notice: false,
             fix: None,
         })
     }
@@ -587,6 +592,7 @@ impl Receiver {
                 continue;
             }
             self.counts.report.user_events += 1;
+            connection.has_stop_notice |= text.starts_with(STOP_NOTICE);
             if connection.is_primary
                 && let Some(order_id) = scan::closed_order(text)
             {

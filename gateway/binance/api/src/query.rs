@@ -151,7 +151,9 @@ fn shows_markets(method: Method) -> bool {
 
 /// Applies all events that were published before the request arrived, so that the response includes them.
 fn prepare(core: &mut OrderCore) -> Result<(), ApiError> {
-    core.catch_up().map_err(|_| ApiError::shutting_down())?;
+    if core.state.shared.is_draining() || core.catch_up().is_err() {
+        return Err(ApiError::shutting_down());
+    }
     let has_room = core.state.view_queue.job_count() < QUERIES_MAX;
     has_room.then_some(()).ok_or_else(ApiError::busy)
 }

@@ -198,6 +198,11 @@ impl RestRequest<'_> {
                     measured = timing;
                     response
                 }
+                // A 503 would tell a load balancer that it may send the order again.
+                Err(_) if matches!(dispatch, Dispatch::AwaitsCommand) => {
+                    let used = RateLimitUsage::NOTHING;
+                    RestResponse::Json(ApiResponse { result: Err(ApiError::timeout()), used })
+                }
                 Err(_) => RestResponse::Json(shutting_down()),
             },
         };

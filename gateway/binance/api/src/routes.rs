@@ -124,7 +124,7 @@ fn reject(error: ApiError) -> Box<Response> {
 
 /// Counts a connection attempt, or returns the rejection.
 fn count_connect(gateway: &Gateway, peer: &Peer) -> Result<(), Box<Response>> {
-    if gateway.shared.is_draining() {
+    if gateway.shared.is_stopping() {
         return Err(reject(ApiError::shutting_down()));
     }
     if !gateway.options.rate_limits {

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use gateway_core::StopNotice;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::{ClientApi, OrderState};
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -15,6 +16,18 @@ use binance_streams::payload::server_shutdown;
 pub(crate) struct Sessions {
     /// By number, each with its choice of SBE.
     pub(crate) connections: HashMap<u64, (Arc<Outbox>, Option<Sbe>)>,
+    /// Set once a stop is announced.
+    notice: Option<StopNotice>,
+}
+
+impl Sessions {
+    pub(crate) fn add(&mut self, number: u64, outbox: Arc<Outbox>, sbe: Option<Sbe>) {
+        // Its handshake has begun before the notice.
+        if let Some(notice) = self.notice {
+            send_notice(&outbox, sbe, notice);
+        }
+        self.connections.insert(number, (outbox, sbe));
+    }
 }
 
 impl ClientApi<OrderState> for Sessions {
@@ -26,22 +39,28 @@ impl ClientApi<OrderState> for Sessions {
         self.connections.values().any(|(outbox, _)| outbox.pending_count() > 0)
     }
 
-    fn shut_down(&mut self, now: Stamp) {
+    fn announce_stop(&mut self, notice: StopNotice) {
+        self.notice = Some(notice);
         for (outbox, sbe) in self.connections.values() {
-            shut_down(outbox, *sbe, now);
+            send_notice(outbox, *sbe, notice);
         }
+    }
+
+    fn shut_down(&mut self, now: Stamp) {
+        if self.notice.is_none() {
+            self.announce_stop(StopNotice::immediate(now));
+        }
+        self.connections.values().for_each(|(outbox, _)| outbox.close(Close::ShuttingDown));
     }
 }
 
-/// Notifies a connection that the exchange stops, and closes it.
-fn shut_down(outbox: &Outbox, sbe: Option<Sbe>, stamp: Stamp) {
+fn send_notice(outbox: &Outbox, sbe: Option<Sbe>, notice: StopNotice) {
     let unit = if sbe.is_some() { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
-    let event = Json::of(unit, |json| server_shutdown(json, stamp));
+    let event = Json::of(unit, |json| server_shutdown(json, notice));
     match sbe {
         Some(sbe) => {
             outbox.push_framed(true, None, |out| sbe.push_event(out, event.as_bytes(), None))
         }
         None => outbox.push(&[b"{\"event\":", event.as_bytes(), b"}"]),
     }
-    outbox.close(Close::ShuttingDown);
 }

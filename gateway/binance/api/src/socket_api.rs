@@ -101,7 +101,7 @@ pub async fn serve(
         slice_began: None,
         protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
     };
-    sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe));
+    sessions.lock().add(connection, Arc::clone(&outbox), sbe);
     let mut protected = None;
     let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
         let progress = read(gateway, codec, &mut session, liveness, now);
@@ -168,7 +168,8 @@ fn read(
         match codec.next_message() {
             Ok(Some(Message::Text(text))) => {
                 requests += 1;
-                match interceptor {
+                // A stop rejects it at once, and must not wait for its delay.
+                match interceptor.filter(|_| !core.state.shared.is_draining()) {
                     None => session.run(&mut core, text, liveness.received_at),
                     Some(it) => it.request(&core.state, text, session.logged_on.map(|it| it.0.key)),
                 }

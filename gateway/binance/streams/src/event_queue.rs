@@ -19,11 +19,10 @@ use super::position::EventWriter;
 pub(super) const CHUNK_BYTES: usize = 64 * 1024;
 
 /// The reason why the stream ends.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Copy)]
 pub(super) enum End {
     TooSlow,
-    /// With the shutdown notice.
-    ShuttingDown(Arc<str>),
+    Closed,
 }
 
 #[derive(Debug)]
@@ -32,6 +31,8 @@ struct QueueState {
     bytes: usize,
     /// Id of the newest message that was pushed.
     newest: EventId,
+    /// `serverShutdown`, which is written after the messages that wait.
+    notice: Option<Arc<str>>,
     end: Option<End>,
     pacing: Pacing,
 }
@@ -56,8 +57,14 @@ impl EventQueue {
     /// Creates a queue that also counts toward a shared limit.
     pub(super) fn sharing(limits: OutboxLimits, share: Share) -> EventQueue {
         let (messages, newest) = (VecDeque::new(), EventId::default());
-        let waiting =
-            Mutex::new(QueueState { messages, bytes: 0, newest, end: None, pacing: Pacing::Off });
+        let waiting = Mutex::new(QueueState {
+            messages,
+            bytes: 0,
+            newest,
+            notice: None,
+            end: None,
+            pacing: Pacing::Off,
+        });
         EventQueue { limits, state: waiting, ready: Notify::new(), share }
     }
 
@@ -100,6 +107,11 @@ impl EventQueue {
         }
     }
 
+    pub(super) fn push_notice(&self, notice: Arc<str>) {
+        self.lock().notice = Some(notice);
+        self.ready.notify_one();
+    }
+
     /// Ends the stream after the queued messages are written. The first reason is kept.
     pub(super) fn end(&self, end: End) {
         self.lock().end.get_or_insert(end);
@@ -115,7 +127,10 @@ impl EventQueue {
         while into.len() < CHUNK_BYTES {
             let Some((id, kind, message)) = waiting.messages.pop_front() else {
                 waiting.pacing.drained();
-                return waiting.end.clone();
+                if let Some(notice) = waiting.notice.take() {
+                    into.extend(["event: serverShutdown\ndata: ", &notice, "\n\n"]);
+                }
+                return waiting.end;
             };
             let _ = self.share.set(SHARED_BYTES * waiting.messages.len());
             waiting.bytes -= message.len();

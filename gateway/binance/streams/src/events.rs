@@ -12,8 +12,8 @@
 //! ```
 //! A message is always in the combined wrapper, even if only one stream was requested. A client that
 //! reconnects with `Last-Event-ID` and the same streams resumes after that message. If the messages in
-//! between are no longer kept, it first gets `event: reset` with the data `{}`. `event: serverShutdown` is
-//! the last event before the exchange stops. A client that does not read fast enough is disconnected.
+//! between are no longer kept, it first gets `event: reset` with the data `{}`. `event: serverShutdown`
+//! announces the end of the stream. A client that does not read fast enough is disconnected.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -304,10 +304,7 @@ impl Reader {
                     self.is_ended = true;
                     return Some(Err(io::Error::other("the subscriber does not read fast enough")));
                 }
-                Some(End::ShuttingDown(message)) => {
-                    self.is_ended = true;
-                    chunk.push_str(&format!("event: serverShutdown\ndata: {message}\n\n"));
-                }
+                Some(End::Closed) => self.is_ended = true,
                 None => {}
             }
             if !chunk.is_empty() {

@@ -33,6 +33,7 @@ mod server;
 mod silence;
 pub mod socket;
 mod source;
+mod stop;
 mod subscribers;
 mod symbol_stream;
 #[cfg(test)]

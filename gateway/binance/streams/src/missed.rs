@@ -67,7 +67,7 @@ impl Streams {
         queue: Arc<EventQueue>,
         market: &Market,
     ) -> Result<(ConnectionId, SubscriptionStart), ApiError> {
-        if self.stopped.is_some() {
+        if self.is_stopped {
             return Err(ApiError::shutting_down());
         }
         let is_unknown = |symbol: &&str| self.publisher.dialect.find(symbol, market).is_none();

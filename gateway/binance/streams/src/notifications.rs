@@ -1,5 +1,6 @@
 //! The stream publisher as the gateway's core sees it.
 
+use gateway_core::StopNotice;
 use gateway_core::latency::{LatencyReport, LatencySelection};
 use gateway_core::state::publishers::{FeedPublisher, LatencyPublisher, MarketDataPublisher};
 use gateway_core::state::{ClientApi, Views};
@@ -9,7 +10,7 @@ use protocol::event::CommandBegan;
 use protocol::{Event, InstrumentId, Stamp};
 
 use super::elapsed::Elapsed;
-use super::registry::{Streams, send_shutdown};
+use super::registry::Streams;
 
 impl ClientApi for Streams {
     fn is_idle(&self) -> bool {
@@ -60,9 +61,11 @@ impl ClientApi for Streams {
     }
 
     fn end_market_streams(&mut self, now: Stamp, reason: Close) {
-        for connection in self.connections.values().filter(|open| open.needs_current_node()) {
-            send_shutdown(connection, now, reason);
-        }
+        Streams::end_market_streams(self, now, reason);
+    }
+
+    fn announce_stop(&mut self, notice: StopNotice) {
+        Streams::announce_stop(self, notice);
     }
 
     fn shut_down(&mut self, now: Stamp) {

@@ -1,6 +1,7 @@
 //! The payloads of web-socket-streams.md, field by field. Each function writes the fields of one
 //! object; the order is the document's.
 
+use gateway_core::StopNotice;
 use gateway_core::json::Json;
 use marketdata::{AggregateTrade, Auction, AveragePrice, Candle, Depth, DepthDiff, Ticker};
 use protocol::event::Trade;
@@ -257,9 +258,8 @@ pub(super) fn auction(
     json.flag_field("x", !auction.is_collecting);
 }
 
-/// `serverShutdown`. `T` is when the connection ends, which is when the event is sent.
-pub fn server_shutdown(json: &mut Json, stamp: Stamp) {
+pub fn server_shutdown(json: &mut Json, notice: StopNotice) {
     json.text_field("e", "serverShutdown");
-    json.time_field("E", stamp);
-    json.time_field("T", stamp);
+    json.time_field("E", notice.sent);
+    json.time_field("T", notice.closes);
 }

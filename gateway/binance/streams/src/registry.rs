@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use gateway_core::StopNotice;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{LatencyStats, report};
 use gateway_core::options::Options;
@@ -15,16 +16,12 @@ use protocol::{ApiKey, Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence,
 use super::control::{self, Control, Request};
 use super::dialect::{Dialect, ExtraStreams, Publish, SPOT, shown_symbol};
 use super::elapsed::{Elapsed, next_boundary};
-use super::event_queue::End;
 use super::history::{MessageKind, REPLAY_BYTES_MAX, ReplayBudget};
 use super::market_stream::MarketStream;
 use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
-use super::payload;
 use super::sbe_stream::{DEPTH_INTERVAL_NS, SNAPSHOT_INTERVAL_NS};
 use super::source::{Source, id_of, index_of, source_of, streams_mut, subscribers_mut};
-use super::subscribers::{
-    ConnectionId, Encoding, MessageFormat, Publisher, Sink, Subscribers, combined,
-};
+use super::subscribers::{ConnectionId, Encoding, MessageFormat, Publisher, Sink, Subscribers};
 use super::symbol_stream::SymbolStream;
 use super::venue_stream::VenueStream;
 use crate::venues::VenueBooks;
@@ -41,10 +38,10 @@ const JSON_INTERVAL_MIN_NS: u64 = 50 * MILLISECOND_NS;
 /// One connection and its subscriptions.
 #[derive(Debug)]
 pub(super) struct Connection {
-    sink: Sink,
+    pub(super) sink: Sink,
     pub(super) unit: TimeUnit,
-    is_combined: bool,
-    encoding: Encoding,
+    pub(super) is_combined: bool,
+    pub(super) encoding: Encoding,
     /// The key that opened it, if it needed one.
     key: Option<ApiKey>,
     /// Returns the stream that a name stands for on this connection.
@@ -96,7 +93,9 @@ pub struct Streams {
     /// Instruments whose `@orders` stream got a subscriber, or collected changes, since the command began.
     pub(super) new_order_streams: BTreeSet<InstrumentId>,
     pub(super) changed_order_streams: BTreeSet<InstrumentId>,
-    pub(super) stopped: Option<Stamp>,
+    /// Set once a stop is announced.
+    pub(super) notice: Option<StopNotice>,
+    pub(super) is_stopped: bool,
 }
 
 impl Publish for Streams {
@@ -144,7 +143,8 @@ impl Streams {
             touched: Vec::new(),
             new_order_streams: BTreeSet::new(),
             changed_order_streams: BTreeSet::new(),
-            stopped: None,
+            notice: None,
+            is_stopped: false,
         }
     }
 
@@ -364,14 +364,6 @@ impl Streams {
         }
     }
 
-    /// Notifies every connection that the exchange stops, and closes it.
-    pub fn shut_down(&mut self, now: Stamp) {
-        self.stopped = Some(now);
-        for connection in self.connections.values() {
-            send_shutdown(connection, now, Close::ShuttingDown);
-        }
-    }
-
     /// Returns the earliest time of a message, if the market does not change before `next_update`.
     pub fn next_message(&self, next_update: Stamp) -> Stamp {
         let streams = self.symbol_streams.iter().flatten();
@@ -500,9 +492,7 @@ impl Streams {
             names,
             subscribed: 0,
         };
-        if let Some(now) = self.stopped {
-            send_shutdown(&connection, now, Close::ShuttingDown);
-        }
+        self.tell_of_stop(&connection);
         self.connections.insert(id, connection);
         id
     }
@@ -751,31 +741,4 @@ impl Streams {
 fn is_wanted(subscribers: &mut Subscribers, publisher: &mut Publisher, now: Stamp) -> bool {
     publisher.drop_expired(subscribers, now);
     !subscribers.is_empty()
-}
-
-impl Connection {
-    /// Whether it must end when the node is not current. The stream `!state` says why the others are silent.
-    pub(super) fn needs_current_node(&self) -> bool {
-        let sources = || self.names.values().map(|(_, source)| source);
-        sources().any(Source::is_market_data)
-            && sources().all(|source| *source != Source::Market(MarketTopic::State))
-    }
-}
-
-/// Sends `serverShutdown` and closes the connection.
-pub(super) fn send_shutdown(connection: &Connection, now: Stamp, reason: Close) {
-    let payload = Json::of(connection.unit, |json| payload::server_shutdown(json, now));
-    let message = match connection.is_combined && connection.encoding == Encoding::Json {
-        true => combined("!serverShutdown", &payload),
-        false => payload.into(),
-    };
-    match &connection.sink {
-        Sink::Socket(outbox) | Sink::CcxtSocket(outbox, _) => {
-            outbox.push_shared(&message);
-            outbox.close(reason);
-        }
-        Sink::Events(queue) => queue.end(End::ShuttingDown(message)),
-        // A relay ends with the log that it follows.
-        Sink::Buffer(_) => {}
-    }
 }

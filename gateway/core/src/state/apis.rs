@@ -10,6 +10,21 @@ use protocol::{Event, Stamp};
 use super::views::Views;
 use crate::wire::outbox::Close;
 
+/// The announcement of a stop, in the exchange's time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StopNotice {
+    pub sent: Stamp,
+    /// The latest time at which connections close.
+    pub closes: Stamp,
+}
+
+impl StopNotice {
+    /// The notice of a connection that closes at once.
+    pub const fn immediate(now: Stamp) -> StopNotice {
+        StopNotice { sent: now, closes: now }
+    }
+}
+
 /// The subscribers of a client-facing API. It is notified of each event after its thread's state `S` has applied it:
 /// the views, or the state of an order thread. The traits of [`publishers`](super::publishers) add further duties.
 pub trait ClientApi<S = Views>: Send {
@@ -66,7 +81,10 @@ pub trait ClientApi<S = Views>: Send {
         false
     }
 
-    /// Notifies its clients that the exchange stops.
+    /// Tells its clients to move to another node. They are served until `shut_down`.
+    fn announce_stop(&mut self, _notice: StopNotice) {}
+
+    /// Closes its connections, with a notice if they have had none.
     fn shut_down(&mut self, _now: Stamp) {}
 }
 

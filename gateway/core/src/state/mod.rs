@@ -40,7 +40,7 @@ pub mod venues;
 mod view_core;
 pub mod views;
 
-pub use apis::{Apis, ClientApi, publish_event};
+pub use apis::{Apis, ClientApi, StopNotice, publish_event};
 pub use failure::Failure;
 pub use host::{ExplainError, Host, NodeFaults, NodeState};
 pub use job_queue::{Job, VIEW_LAG_MAX};

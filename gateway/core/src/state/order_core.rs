@@ -283,12 +283,12 @@ impl OrderCore {
         }
     }
 
-    /// Cancels the orders that a closed connection protects. It does nothing while the exchange stops,
-    /// because then every connection closes.
+    /// Cancels the orders that a closed connection protects. It does nothing once a stop is announced,
+    /// because then every client has to leave.
     pub fn cancel_on_disconnect(&mut self, protection: &mut DisconnectProtection) {
         let accounts = protection.take();
         let is_primary = self.state.shared.host.node.site_role() == SiteRole::Primary;
-        if is_primary && !self.state.shared.is_draining() && !accounts.is_empty() {
+        if is_primary && !self.state.shared.is_stopping() && !accounts.is_empty() {
             self.disconnect_cancels.add(accounts, self.state.own_deadline());
             self.disconnect_cancels.send(self.link.as_mut());
         }

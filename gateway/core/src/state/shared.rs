@@ -46,6 +46,8 @@ pub struct SharedState {
     pub(super) request_ids: Mutex<RequestIds>,
     limits: Mutex<Limits>,
     clock: fn() -> Stamp,
+    is_stopping: AtomicBool,
+    requests_since_notice: AtomicU64,
     is_draining: AtomicBool,
     id_seed: u64,
     generated_ids: AtomicU64,
@@ -86,6 +88,8 @@ impl SharedState {
             request_ids: Mutex::default(),
             limits: Mutex::new(limits),
             clock,
+            is_stopping: AtomicBool::new(false),
+            requests_since_notice: AtomicU64::new(0),
             is_draining: AtomicBool::new(false),
             id_seed: options.seed.unwrap_or(u64::from_le_bytes(seed)),
             generated_ids: AtomicU64::new(0),
@@ -118,14 +122,34 @@ impl SharedState {
         }
     }
 
+    /// Whether a stop is announced or has begun. No new session is accepted then.
+    #[inline]
+    pub fn is_stopping(&self) -> bool {
+        self.is_stopping.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn begin_stopping(&self) {
+        self.is_stopping.store(true, Ordering::Release);
+    }
+
+    /// Counts an HTTP request of a client that has not moved yet.
+    pub fn count_request_since_notice(&self) {
+        self.requests_since_notice.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn requests_since_notice(&self) -> u64 {
+        self.requests_since_notice.load(Ordering::Relaxed)
+    }
+
     /// Whether the exchange is about to stop, and accepts no new commands.
     #[inline]
     pub fn is_draining(&self) -> bool {
         self.is_draining.load(Ordering::Acquire)
     }
 
-    /// Stops reading requests and sending their commands.
+    /// From now on requests get -1016.
     pub fn begin_draining(&self) {
+        self.begin_stopping();
         self.is_draining.store(true, Ordering::Release);
     }
 

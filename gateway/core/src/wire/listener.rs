@@ -6,7 +6,7 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsFd, AsRawFd};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -127,35 +127,64 @@ impl Port {
             // The semaphores are never closed.
             let Ok(spare) = Arc::clone(&self.spare).acquire_owned().await else { continue };
             let (stream, address) = Listener::accept(&mut self.listener).await;
-            let (permit, is_spare) = match Arc::clone(&self.permits).try_acquire_owned() {
-                Ok(permit) => (permit, false),
-                Err(_) => (spare, true),
-            };
-            // Responses are small and must not be delayed.
-            let _ = stream.set_nodelay(true);
-            let Ok(local) = stream.local_addr() else { continue };
-            let fairness = match is_spare {
-                true => Fairness::with_started_request(&self.scheduler, SPARE_TIME),
-                false => Fairness::new(&self.scheduler, self.idle_timeout.min(RECEIVE_TIMEOUT_MAX)),
-            };
-            self.accepted += 1;
-            let Port { limits_by_address, lane, accepted: number, idle_timeout, .. } = *self;
-            let (fairness, security) = (Arc::new(fairness), Security::Plain);
-            self.scheduler.pacer.add_connection(&fairness, &self.threads);
-            let peer = Peer {
-                address,
-                local,
-                number,
-                is_spare,
-                limits_by_address,
-                lane,
-                security,
-                fairness,
-                placement: self.threads.place(number),
-            };
-            let held = (permit, self.scheduler.sockets.begin());
-            return Accepted { stream, peer, tls: self.tls.clone(), idle_timeout, held };
+            if let Some(accepted) = self.admit(stream, address, spare) {
+                return accepted;
+            }
         }
+    }
+
+    /// Closes the port. Returns the connections in the kernel's backlog, which would otherwise be reset. Their clients
+    /// may have sent a request already.
+    pub fn close(mut self) -> Vec<Accepted> {
+        let mut waiting = Vec::new();
+        // Tokio would not ask the kernel before its next poll.
+        let listener = self.listener.as_fd().try_clone_to_owned().map(std::net::TcpListener::from);
+        while let Ok(listener) = &listener
+            && let Ok(spare) = Arc::clone(&self.spare).try_acquire_owned()
+            && let Ok((stream, address)) = listener.accept()
+            && let Ok(stream) =
+                stream.set_nonblocking(true).and_then(|()| TcpStream::from_std(stream))
+        {
+            waiting.extend(self.admit(stream, address, spare));
+        }
+        waiting
+    }
+
+    /// `spare` is used if the connection is above the limit.
+    fn admit(
+        &mut self,
+        stream: TcpStream,
+        address: SocketAddr,
+        spare: OwnedSemaphorePermit,
+    ) -> Option<Accepted> {
+        let (permit, is_spare) = match Arc::clone(&self.permits).try_acquire_owned() {
+            Ok(permit) => (permit, false),
+            Err(_) => (spare, true),
+        };
+        // Responses are small and must not be delayed.
+        let _ = stream.set_nodelay(true);
+        let local = stream.local_addr().ok()?;
+        let fairness = match is_spare {
+            true => Fairness::with_started_request(&self.scheduler, SPARE_TIME),
+            false => Fairness::new(&self.scheduler, self.idle_timeout.min(RECEIVE_TIMEOUT_MAX)),
+        };
+        self.accepted += 1;
+        let Port { limits_by_address, lane, accepted: number, idle_timeout, .. } = *self;
+        let (fairness, security) = (Arc::new(fairness), Security::Plain);
+        self.scheduler.pacer.add_connection(&fairness, &self.threads);
+        let peer = Peer {
+            address,
+            local,
+            number,
+            is_spare,
+            limits_by_address,
+            lane,
+            security,
+            fairness,
+            placement: self.threads.place(number),
+        };
+        let held = (permit, self.scheduler.sockets.begin());
+        Some(Accepted { stream, peer, tls: self.tls.clone(), idle_timeout, held })
     }
 
     /// Returns a handle that shows when all connections have closed.

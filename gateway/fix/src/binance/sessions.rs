@@ -6,6 +6,7 @@ use binance_api::endpoint::Caller;
 use binance_spot::reports::{ListStatus, Report, Reporter};
 use binance_spot::session_request::CommandErrors;
 use fix::{Message, msg_type, tag};
+use gateway_core::StopNotice;
 use gateway_core::state::{ClientApi, OrderState};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
@@ -17,7 +18,7 @@ use super::responses::Response;
 use super::sbe_reports;
 use super::sender::Sender;
 use crate::Role;
-use crate::session::machine_time;
+use crate::session::{STOP_HEADLINE, machine_time};
 
 /// A logged-on session, as the others and the events see it.
 #[derive(Debug)]
@@ -43,6 +44,7 @@ pub(super) struct Sessions {
     amended: Option<OrderId>,
     /// The SendingTime of the reports of the current batch of events. They are written together.
     sending_time: OnceCell<Stamp>,
+    has_announced_stop: bool,
 }
 
 /// A command of a session that wants only acknowledgments, or a cancel-replace whose cancel may fail.
@@ -222,11 +224,17 @@ impl ClientApi<OrderState> for Sessions {
         sessions.for_each(|session| session.sender.log_out(reason.frame().1));
     }
 
-    fn shut_down(&mut self, _: Stamp) {
+    fn announce_stop(&mut self, _: StopNotice) {
+        self.has_announced_stop = true;
         for Entry { sender, .. } in self.all() {
-            let text = "Your connection is about to be closed. Please reconnect.";
-            sender.send(msg_type::NEWS, |fields| _ = fields.text(tag::HEADLINE, text));
-            sender.log_out("The server is shutting down.");
+            sender.send(msg_type::NEWS, |fields| _ = fields.text(tag::HEADLINE, STOP_HEADLINE));
         }
+    }
+
+    fn shut_down(&mut self, now: Stamp) {
+        if !self.has_announced_stop {
+            self.announce_stop(StopNotice::immediate(now));
+        }
+        self.all().for_each(|session| session.sender.log_out("The server is shutting down."));
     }
 }

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use binance_api::endpoint::Caller;
-use fix_sessions::{ConnectionId, Store};
-use gateway_core::Gateway;
+use fix_sessions::{ConnectionId, Outgoing, Store, Transmit};
 use gateway_core::state::{ClientApi, OrderCore, Views};
 use gateway_core::wire::outbox::Close;
+use gateway_core::{Gateway, StopNotice};
 use parking_lot::Mutex;
 use protocol::event::CommandBegan;
 use protocol::fix_session::FIX_CONNECTION_IDS;
@@ -20,6 +20,7 @@ use super::market_data_sender::MarketDataSender;
 use super::shared::ByAccount;
 use crate::Role;
 use crate::market_data::Service;
+use crate::session::STOP_HEADLINE;
 
 /// Reports that an order thread has not sent wait for the end of their batch of events, unless there are this many.
 const UNSENT_MAX: usize = 256;
@@ -191,6 +192,21 @@ impl ClientApi for Connections {
             let state = shared.lock();
             state.has_backlog || shared.has_pending_requests(&state)
         })
+    }
+
+    fn announce_stop(&mut self, _: StopNotice) {
+        let news = Outgoing::news(STOP_HEADLINE, "This node stops: log on to another one.");
+        for shared in self.trading.all() {
+            let mut state = shared.lock();
+            if let Some(session) = state.connection.session().filter(|session| session.is_active())
+            {
+                session.send(news.clone());
+                shared.request_updates(&mut state);
+            }
+        }
+        for session in self.market_data.values() {
+            session.write(&Transmit::of(*session.next_number(), news.clone()));
+        }
     }
 
     fn shut_down(&mut self, _: Stamp) {

@@ -347,6 +347,10 @@ impl Session for TradingSession {
         if self.requests_until_return > 0 { Thread::Views } else { Thread::Orders }
     }
 
+    fn is_resumable(&self) -> bool {
+        true
+    }
+
     fn cancels_on_disconnect(&self) -> bool {
         self.protection.is_enabled()
     }

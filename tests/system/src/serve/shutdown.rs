@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::Parser;
 use cli_support::Signals;
-use drill::Rule;
+use drill::{Links, Rule};
 use outcry::cli::Cli;
 use rustix::fs::{CWD, Mode, mkfifoat};
 use sdk::ReservedPort;
@@ -20,6 +20,7 @@ use super::child::{Process, Server, Setting};
 use super::cluster::{leader, three_with_proxies};
 use super::events::Events;
 use super::fix_client::{Client, value};
+use super::http::Http;
 use super::socket::Socket;
 
 #[test]
@@ -41,15 +42,9 @@ fn connected_clients_are_notified_and_the_next_start_replays_nothing() {
 #[test]
 fn orders_that_the_cluster_has_executed_get_their_responses_in_every_protocol() {
     let folder = tempfile::tempdir().unwrap();
-    let fix_ports = [(); 3].map(|()| ReservedPort::take().unwrap());
-    let (_, mut servers, links) = three_with_proxies(folder.path(), |setting| {
-        let node = (1..=3).position(|node| setting.data().ends_with(format!("{node}/data")));
-        let port = &fix_ports[node.unwrap()];
-        setting.set("fix.order_entry", &port.address.to_string())
-    });
+    let (mut servers, links) = three_with_fix(folder.path(), "0");
     let follower = (leader(&servers[0]) + 1) % 3;
     let mut server = servers.remove(follower);
-    server.env.insert("FIX_OE".to_owned(), fix_ports[follower].address.to_string());
     add_ed25519_key(&mut server, &folder.path().join("demo"));
     let key = server.key("demo-a", &["TRADE", "USER_DATA"]);
     let mut spot = server.logged_on(&key);
@@ -86,6 +81,104 @@ fn orders_that_the_cluster_has_executed_get_their_responses_in_every_protocol() 
         let reports = [(); 3].map(|()| session.expect("35=8|150=0"));
         assert!(reports.iter().any(|report| value(report, 11) == own_id), "{reports:?}");
     }
+    assert!(server.process.wait().success(), "{}", server.process.output());
+}
+
+fn three_with_fix(folder: &Path, stop_notice_ms: &str) -> (Vec<Server>, Links) {
+    let ports = Vec::from_iter((0..3).map(|_| ReservedPort::take().unwrap())).leak();
+    let (_, mut servers, links) = three_with_proxies(folder, |setting| {
+        let node = (1..=3).position(|node| setting.data().ends_with(format!("{node}/data")));
+        let setting = setting.set("fix.order_entry", &ports[node.unwrap()].address.to_string());
+        setting.set("server.stop_notice_ms", stop_notice_ms)
+    });
+    for (server, port) in servers.iter_mut().zip(ports) {
+        server.env.insert("FIX_OE".to_owned(), port.address.to_string());
+    }
+    (servers, links)
+}
+
+#[test]
+fn a_node_tells_every_protocol_first_and_serves_until_its_clients_have_left() {
+    let folder = tempfile::tempdir().unwrap();
+    // Longer than any wait of this test.
+    let (mut servers, _links) = three_with_fix(folder.path(), "600000");
+    let stopped = leader(&servers[0]);
+    let mut server = servers.remove(stopped);
+    add_ed25519_key(&mut server, &folder.path().join("demo"));
+    let key = server.key("demo-a", &["TRADE", "USER_DATA"]);
+    let mut api = Socket::open(&server.ws, "/ws-api/v3?cancelOnDisconnect=true");
+    api.ok("session.logon", &logon_parameters(&key, now_ms()));
+    let mut trades = Socket::open(&server.ws, "/ws/ltcusdt@trade");
+    let mut events = Events::open(&server.http, "ltcusdt@trade", None);
+    events.next();
+    let mut binance_fix = Client::log_on(&server, "FIX_OE", "A", "");
+    let mut standard_fix = Client::standard(&server, "FIX_OE", "BOT");
+    standard_fix.send_logon(&key, "141=Y");
+    standard_fix.expect("35=A");
+
+    server.process.terminate();
+    let notice = api.next()["event"].clone();
+    assert_eq!(notice["T"].as_u64().unwrap() - notice["E"].as_u64().unwrap(), 600_000);
+    assert_eq!(trades.next(), notice);
+    assert_eq!(events.next().event, "serverShutdown");
+    binance_fix.expect("35=B");
+    standard_fix.expect("35=B");
+    let readiness = Http::new(&server.http).get("/readyz");
+    assert_eq!((readiness.status, &readiness.json()["state"]), (503, &json!("draining")));
+    assert!(Socket::try_open(&server.ws, "/ws-api/v3").is_err_and(|error| error.contains("-1016")));
+    until("another leader", || leader(&servers[0]) != stopped);
+
+    let order = json!({
+        "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC",
+        "quantity": "1", "price": "99", "timestamp": now_ms(),
+    });
+    api.ok("order.place", &order);
+    let reply = Trader::new(&server, &key).limit("LTCUSDT", "BUY", "1", "90");
+    assert_eq!((reply.status, reply.header("connection")), (200, Some("close")));
+    binance_fix.send("D", "11=a|55=LTCUSDT|54=1|40=2|38=1|44=90|59=1");
+    standard_fix.send("D", "11=b|55=LTCUSDT|54=1|40=2|38=1|44=90|59=1");
+    for session in [&mut binance_fix, &mut standard_fix] {
+        (0..4).for_each(|_| drop(session.expect("35=8|150=0")));
+    }
+    servers[0].trader("demo-b").limit("LTCUSDT", "SELL", "1", "99").ok();
+    assert_eq!(trades.next()["e"], "trade");
+    assert!(events.next().data.contains(r#""e":"trade""#));
+
+    drop((api, trades, events, binance_fix, standard_fix));
+    assert!(server.process.wait().success(), "{}", server.process.output());
+    let open = servers[0].trader("demo-a").get("/api/v3/openOrders", &[("symbol", "LTCUSDT")]);
+    assert_eq!(rows(&open).len(), 3, "leaving has canceled orders");
+}
+
+#[test]
+fn a_client_that_stays_is_told_once_and_closed_after_the_stated_time() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut server = Setting::quiet(folder.path(), "").set("server.stop_notice_ms", "200").start();
+    let paths = ["/ws-api/v3", "/ws/ltcusdt@trade"];
+    let sockets = paths.map(|path| Socket::open(&server.ws, path));
+    server.process.terminate();
+    for mut socket in sockets {
+        let (messages, code, _) = socket.until_closed();
+        assert_eq!((messages.len(), code), (1, 1001), "{messages:?}");
+    }
+    assert!(server.process.wait().success(), "{}", server.process.output());
+}
+
+#[test]
+fn an_order_that_waits_for_its_latency_gets_a_response() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut server = Setting::demo(folder.path()).with(&["--latency", "1s"]).start();
+    let mut socket = server.logged_on(&server.demo_key("A"));
+    let params = json!({
+        "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC",
+        "quantity": "1", "price": "90", "timestamp": now_ms(), "recvWindow": 60_000,
+    });
+    socket.send(json!({ "id": "late", "method": "order.place", "params": params }).to_string());
+    // The order is read by the time of this response.
+    server.logged_on(&server.demo_key("B"));
+    server.process.terminate();
+    let (messages, ..) = socket.until_closed();
+    assert_eq!(messages[0]["id"], "late", "{messages:?}");
     assert!(server.process.wait().success(), "{}", server.process.output());
 }
 

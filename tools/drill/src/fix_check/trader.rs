@@ -73,6 +73,8 @@ struct State {
     highest_received: u64,
     /// The current connection has got the response to its Logon.
     is_logged_on: bool,
+    /// Its node has announced that it stops.
+    has_stop_notice: bool,
     is_canceling_all: bool,
     has_canceled_all: bool,
 }
@@ -155,6 +157,7 @@ impl Trader {
             FixConnection::open(&self.ports.addresses[self.node - 1], SILENCE_MAX)?;
         connection.set_read_timeout(INTERVAL)?;
         self.state.is_logged_on = false;
+        self.state.has_stop_notice = false;
         self.session.log_on(now(), &mut connection.out);
         let (mut heard, mut sent, mut has_compared) = (Instant::now(), Instant::now(), false);
         while !self.gives_up() {
@@ -166,6 +169,11 @@ impl Trader {
             } else if heard.elapsed() > self.silence_max {
                 self.silence_max = (self.silence_max * 2).min(SILENCE_MAX);
                 return Err(SessionError::Socket(std::io::ErrorKind::TimedOut.into()));
+            }
+            if self.state.has_stop_notice {
+                self.log_out(connection);
+                self.node = self.node % self.ports.addresses.len() + 1;
+                return Ok(Leave::Move);
             }
             // Every second move drops the connection without a Logout, with requests in flight.
             if self.wanted_node().is_some_and(|it| it != self.node) {
@@ -309,6 +317,7 @@ impl State {
             return;
         }
         let received = Received::of(node, message);
+        self.has_stop_notice |= kind == msg_type::NEWS && !received.is_possible_duplicate;
         self.highest_received = self.highest_received.max(received.number);
         self.record.received.push(received);
         if !is_next {
@@ -332,7 +341,7 @@ impl State {
         }
         match request {
             Some(request) => _ = self.in_flight.remove(&request),
-            None if kind == msg_type::EXECUTION_REPORT => {}
+            None if matches!(kind, msg_type::EXECUTION_REPORT | msg_type::NEWS) => {}
             // The response to the mass cancel, which is sent again if it was rejected.
             None => {
                 self.is_canceling_all = false;

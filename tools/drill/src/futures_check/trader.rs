@@ -1,5 +1,6 @@
 //! The futures trader. It sends one request at a time, each to the next node, and never sends one again.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -17,6 +18,8 @@ use super::record::{
 use crate::cluster_client::ClusterClient;
 use crate::setup::{OPENING, Venue};
 
+/// A node that stops gets no request for this long, so that it need not wait for this trader.
+const STOP_TIME: Duration = Duration::from_secs(1);
 const REQUEST_INTERVAL: Duration = Duration::from_millis(10);
 /// The time that a node has to catch up with the others at the end.
 const CATCH_UP_TIME: Duration = Duration::from_secs(10);
@@ -62,6 +65,8 @@ pub(super) struct Trader {
     leverage: u64,
     keys: Vec<Credentials>,
     sent: usize,
+    /// A node that has announced its stop, and when.
+    stopping: Cell<Option<(usize, Instant)>>,
     /// The last error of the current round.
     error: Option<String>,
     record: Record,
@@ -127,6 +132,7 @@ impl Trader {
             contract,
             leverage: LEVERAGE,
             sent: 0,
+            stopping: Cell::new(None),
             error: None,
             record: Record::default(),
         };
@@ -227,6 +233,12 @@ impl Trader {
     fn send(&mut self, request: impl FnOnce(&Trader, usize) -> Result<Response>) -> Outcome {
         thread::sleep(REQUEST_INTERVAL);
         self.sent += 1;
+        if let Some((node, since)) = self.stopping.get()
+            && node == self.sent % self.client.count()
+            && since.elapsed() < STOP_TIME
+        {
+            self.sent += 1;
+        }
         let response = request(self, self.sent % self.client.count());
         let (status, text) =
             response.map_or_else(|error| (0, format!("{error:#}")), |it| (it.status, it.text()));
@@ -254,9 +266,14 @@ impl Trader {
         params: &[(&str, &str)],
     ) -> Result<Response> {
         let params = [&[("symbol", self.contract.symbol.as_str())], params].concat();
-        let (node, path) = (&self.client.http[node], format!("/fapi/{path}"));
-        let response = Rest::new(node).signed(&self.keys[account], method, &path, &params);
-        response.with_context(|| format!("cannot reach {node}"))
+        let base = &self.client.http[node];
+        let rest = Rest::new(base).keep_alive();
+        let response = rest.signed(&self.keys[account], method, &format!("/fapi/{path}"), &params);
+        let response = response.with_context(|| format!("cannot reach {base}"))?;
+        if response.headers.get("connection").is_some_and(|value| value == "close") {
+            self.stopping.set(Some((node, Instant::now())));
+        }
+        Ok(response)
     }
 
     /// Like `signed`, for a request that must succeed.

@@ -1,5 +1,5 @@
 //! The load generator for a cluster whose nodes fail. Each account has one connection, to its home node if that
-//! is ready and else to another. No order is ever sent again. The caller gets an event for each order and each outcome.
+//! is ready and else to another. It moves when a node announces its stop. No order is ever sent again. The caller gets an event for each order and each outcome.
 
 mod connector;
 
@@ -98,6 +98,15 @@ struct Account {
     connect_at_ns: u64,
     /// The next connection and its node, until the current one has no orders in flight.
     replacement: Option<(Connection, usize)>,
+}
+
+impl Account {
+    fn begin_to_move(&mut self) {
+        if self.state == ConnectionState::Open {
+            self.state = ConnectionState::Draining;
+            self.connect_at_ns = 0;
+        }
+    }
 }
 
 pub struct FailoverLoad {
@@ -276,6 +285,8 @@ impl FailoverLoad {
         self.driver.receiver.settle(&mut self.driver.flow)?;
         if is_closed {
             self.give_up(index, true);
+        } else if self.driver.connections[index].has_stop_notice {
+            self.accounts[index].begin_to_move();
         }
         Ok(())
     }
@@ -287,9 +298,8 @@ impl FailoverLoad {
         account.in_flight = account.in_flight.saturating_sub(1);
         account.waiting_since_ns = received_ns;
         let cannot_trade = status >= 500 || result == Err(CODE_WRONG_TIMESTAMP);
-        if cannot_trade && account.state == ConnectionState::Open {
-            account.state = ConnectionState::Draining;
-            account.connect_at_ns = 0;
+        if cannot_trade {
+            account.begin_to_move();
         }
         let result = match result {
             Ok(order) => OrderResult::Accepted { order },

@@ -1,5 +1,7 @@
 //! The `[server]` settings: listening address, connection limits and timeouts.
 
+use std::time::Duration;
+
 use crate::local::setting::Field::{Micros, Millis, Seconds, U32, Usize};
 use crate::local::setting::Value::{AutoOr, Flag, Number, Text};
 use crate::local::setting::{IDEMPOTENCY_WINDOW, Setting, choice};
@@ -116,6 +118,16 @@ pub(super) const SETTINGS: &[Setting] = &[
             "{} milliseconds",
             Millis(|it| &mut it.gateway.idle_timeout),
         ),
+    },
+    Setting {
+        key: "server.stop_notice_ms",
+        default: "auto",
+        about: "After it has announced a stop, the server waits at most this long for its clients to leave. \
+                `auto` is 5000 in a cluster, and else 0.",
+        value: AutoOr(0..=600_000, "{} milliseconds, or auto", |it, ms| {
+            it.gateway.stop_notice = ms.map(Duration::from_millis);
+            Some(())
+        }),
     },
     Setting {
         key: "server.event_hold_us",

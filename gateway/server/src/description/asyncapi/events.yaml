@@ -494,7 +494,7 @@ components:
         e: { type: string }
         E: { $ref: "#/components/schemas/Time" }
     ServerShutdown:
-      description: The exchange is shutting down; the connection closes at `T`
+      description: The exchange is shutting down; the connection closes at `T` at the latest
       type: object
       required: [e, E, T]
       properties:
