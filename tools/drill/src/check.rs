@@ -3,7 +3,7 @@
 use crate::ledger::Ledger;
 use crate::requests::{OrderOutcome, Request, Requests};
 
-/// A difference between what a trader was told and a log. All but the last violate a guarantee.
+/// A difference between what a trader was told and a log. The first three violate a guarantee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Difference {
     /// Acknowledged, and missing in a log.
@@ -14,10 +14,12 @@ pub(super) enum Difference {
     Denied,
     /// Executed without a response. A crash may cause that, but a planned stop must not.
     Unanswered,
+    /// No log reaches back to it.
+    Unchecked,
 }
 
 impl Difference {
-    pub(super) const ALL: [Difference; 4] =
+    const OF_ONE_LOG: [Difference; 4] =
         [Difference::Lost, Difference::Twice, Difference::Denied, Difference::Unanswered];
 
     pub(super) const fn as_str(self) -> &'static str {
@@ -26,6 +28,7 @@ impl Difference {
             Difference::Twice => "was executed more than once",
             Difference::Denied => "was reported as not executed but is",
             Difference::Unanswered => "got no response but is",
+            Difference::Unchecked => "is too old to be",
         }
     }
 
@@ -50,14 +53,50 @@ pub(super) struct Finding {
     pub(super) node: u8,
 }
 
+/// A log, and the orders that it can be compared with.
+struct Coverage<'a> {
+    ledger: &'a Ledger,
+    /// An order that was sent from then on cannot have been executed before the log begins.
+    from_us: u64,
+}
+
+impl<'a> Coverage<'a> {
+    fn of(ledger: &'a Ledger, requests: &Requests) -> Coverage<'a> {
+        if !ledger.is_partial {
+            return Coverage { ledger, from_us: 0 };
+        }
+        // Whatever is sent after the response to a logged order is executed after that order.
+        let logged = requests.iter().enumerate().filter(|(number, _)| ledger.orders.has(*number));
+        let responses = logged.filter(|(_, request)| request.is_accepted());
+        let from_us = responses.map(|(_, request)| request.ended_us).min().unwrap_or(u64::MAX);
+        Coverage { ledger, from_us }
+    }
+
+    fn includes(&self, number: usize, request: &Request) -> bool {
+        let has_later_id = match request.outcome {
+            OrderOutcome::Accepted { order } => {
+                self.ledger.first_order.is_some_and(|first| order >= first)
+            }
+            OrderOutcome::Rejected { .. } | OrderOutcome::Unknown => false,
+        };
+        request.sent_us >= self.from_us || has_later_id || self.ledger.orders.has(number)
+    }
+}
+
 /// Returns all differences by number, with each order at most once per kind.
 pub(super) fn check(requests: &Requests, ledgers: &[Ledger]) -> Vec<Finding> {
+    let logs = Vec::from_iter(ledgers.iter().map(|ledger| Coverage::of(ledger, requests)));
     let mut findings = Vec::new();
     for (number, request) in requests.iter().enumerate() {
-        for what in Difference::ALL {
-            if let Some(index) =
-                ledgers.iter().position(|ledger| what.applies(number, request, ledger))
-            {
+        if !logs.iter().any(|log| log.includes(number, request)) {
+            findings.push(Finding { what: Difference::Unchecked, number, node: 1 });
+            continue;
+        }
+        for what in Difference::OF_ONE_LOG {
+            let differs = |log: &Coverage<'_>| {
+                what.applies(number, request, log.ledger) && log.includes(number, request)
+            };
+            if let Some(index) = logs.iter().position(differs) {
                 findings.push(Finding { what, number, node: index as u8 + 1 });
             }
         }

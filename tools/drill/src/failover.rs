@@ -22,6 +22,7 @@ use crate::ledger::Evidence;
 use crate::links::Traffic;
 use crate::mirror_check::MirrorCheck;
 use crate::options::Failover;
+use crate::outages::Outages;
 use crate::requests::Requests;
 use crate::roles::{Changes, RolePoller};
 use crate::scratch::Scratch;
@@ -95,6 +96,8 @@ pub(super) struct FailoverDrill<'a> {
     client: ClusterClient,
     /// The first part of all client order ids.
     drill: String,
+    /// No command up to this one is of the drill.
+    earlier_commands: u64,
     /// The number of orders that must be accepted before each fault.
     calm_orders: usize,
     runs: Vec<Run>,
@@ -137,6 +140,7 @@ impl<'a> FailoverDrill<'a> {
         let client = cluster.client().clone();
         client.wait_for_all(&mut *check)?;
         mirror.wait_until_following(&client, check)?;
+        let earlier_commands = client.status(1).context("node 1 does not respond")?.applied;
         let feed = if has_feed {
             cluster.feed()
         } else {
@@ -184,6 +188,7 @@ impl<'a> FailoverDrill<'a> {
             mirror,
             client,
             drill,
+            earlier_commands,
             calm_orders,
             runs: Vec::new(),
             switches: Vec::new(),
@@ -330,18 +335,21 @@ impl<'a> FailoverDrill<'a> {
     }
 
     /// The time from the fault to the first new response of a node other than `victim`. If the fault's exact
-    /// start is unknown, this is the longest time without such a response. A switch of encryption has many
-    /// restarts, so it is measured by the longest time without a response of any node.
+    /// start is unknown, this is the longest time without such a response. If all nodes restart, it is the longest
+    /// outage.
     fn failover_time_us(&mut self, fault: Fault, signal_us: u64, victim: usize) -> Result<u64> {
-        let is_switch = fault == Fault::Encryption;
-        let counts_all = is_switch || self.count() == 1;
+        let counts_all = self.count() == 1;
         let requests = self.traders.requests()?;
+        if fault.restarts_all() {
+            let outages = Outages::of(requests.sent_in(signal_us..u64::MAX), &requests);
+            return Ok(outages.downtime(signal_us..u64::MAX).longest_us);
+        }
         let responses = requests.accepted_after(signal_us + SETTLED_US);
         let of_others = responses.filter(|it| counts_all || usize::from(it.node) != victim);
         let mut ends: Vec<u64> = of_others.map(|it| it.ended_us).collect();
         ends.sort_unstable();
         let first = ends.first().context("no order got a response")?.saturating_sub(signal_us);
-        match self.cluster.acts_immediately() && !is_switch {
+        match self.cluster.acts_immediately() {
             true => Ok(first),
             false => Ok(ends.windows(2).map(|pair| pair[1] - pair[0]).fold(first, u64::max)),
         }
@@ -384,6 +392,7 @@ impl<'a> FailoverDrill<'a> {
             mirror,
             client,
             drill,
+            earlier_commands,
             runs,
             switches,
             scratch,
@@ -407,11 +416,12 @@ impl<'a> FailoverDrill<'a> {
             ensure!(Instant::now() < deadline, "not all nodes have the complete log");
             thread::sleep(POLL_INTERVAL);
         }
-        let evidence = Evidence::read(&cluster.folders()?, &drill)?;
+        let evidence = Evidence::read(&cluster.folders()?, &drill, earlier_commands)?;
         let findings = check(&requests, &evidence.ledgers);
-        let fix = fix.check(&Vec::from_iter(evidence.ledgers.iter().map(|it| &it.fix_reports)));
-        let futures = futures.check(&Vec::from_iter(evidence.ledgers.iter().map(|it| &it.futures)));
-        let mirror = mirror.check(evidence.ledgers.first().map(|ledger| &ledger.mirror));
+        let logs = evidence.complete_logs();
+        let fix = fix.check(&Vec::from_iter(logs.iter().map(|log| &log.fix_reports)));
+        let futures = futures.check(&Vec::from_iter(logs.iter().map(|log| &log.futures)));
+        let mirror = mirror.check(logs.first().map(|log| &log.mirror));
         let Evidence { damages, commands, .. } = evidence;
         let checks =
             check_traffic(&switches).into_iter().chain([feed, fix, futures, mirror]).collect();

@@ -53,6 +53,12 @@ pub(super) struct Ledger {
     pub(super) instruments: BTreeMap<String, InstrumentId>,
     /// The ids of each instrument's trades.
     pub(super) trades: BTreeMap<InstrumentId, Vec<u64>>,
+    /// Whether the log begins after the start of the drill.
+    pub(super) is_partial: bool,
+    /// The id of its first new order of any account. Ids rise, so it must have all orders with a higher one.
+    pub(super) first_order: Option<u64>,
+    /// The first command that has events.
+    first_command: Option<u64>,
     /// The last command that has events, and the position at which they end.
     last_command: u64,
     events_end: u64,
@@ -75,6 +81,7 @@ impl Ledger {
         }
         let mut failed = None;
         ledger.events_end = Folder::open(data)?.scan(LogKind::Events, &mut |frame| {
+            ledger.first_command.get_or_insert(frame.header.first_sequence);
             ledger.last_command = frame.header.last_sequence;
             if let Err(error) = ledger.take(frame.payload, drill) {
                 failed.get_or_insert(error);
@@ -112,6 +119,7 @@ impl Ledger {
             self.mirror.observe(&event);
             let (client_order_id, order) = match &event {
                 Event::OrderAccepted(accepted) => {
+                    self.first_order.get_or_insert(accepted.order.0);
                     (&accepted.request.client_order_id, accepted.order)
                 }
                 Event::OrderClosed(closed) => (&closed.cancel_client_order_id, closed.order),
@@ -156,9 +164,17 @@ pub(super) struct Evidence {
 }
 
 impl Evidence {
-    /// Reads the data folder of each node.
-    pub(super) fn read(folders: &[PathBuf], drill: &str) -> Result<Evidence> {
-        let ledgers = read_each(folders, drill)?;
+    /// Reads the data folder of each node. The drill has begun after `earlier_commands`.
+    pub(super) fn read(
+        folders: &[PathBuf],
+        drill: &str,
+        earlier_commands: u64,
+    ) -> Result<Evidence> {
+        let mut ledgers = read_each(folders, drill)?;
+        for ledger in &mut ledgers {
+            ledger.is_partial =
+                ledger.first_command.is_some_and(|first| first > earlier_commands + 1);
+        }
         let mut damages = Vec::new();
         for (ledger, number) in ledgers.iter().zip(1..).filter(|(it, _)| !it.damage.is_empty()) {
             damages.push(format!("the logs of node {number} are damaged: {}", ledger.damage));
@@ -177,6 +193,15 @@ impl Evidence {
             damages.push(format!("the events of node {node} differ from those of the others"));
         }
         Ok(Evidence { ledgers, damages, commands })
+    }
+
+    /// For each node, a log with the whole drill; empty if there is none. The hashes of the events cover what a partial
+    /// log lacks, so another node's log stands for it.
+    pub(super) fn complete_logs(&self) -> Vec<&Ledger> {
+        let Some(complete) = self.ledgers.iter().find(|ledger| !ledger.is_partial) else {
+            return Vec::new();
+        };
+        self.ledgers.iter().map(|own| if own.is_partial { complete } else { own }).collect()
     }
 }
 

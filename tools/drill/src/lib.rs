@@ -30,6 +30,7 @@ mod links;
 mod load_balancer;
 mod mirror_check;
 mod options;
+mod outages;
 mod overload;
 mod report;
 mod requests;

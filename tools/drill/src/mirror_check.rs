@@ -15,7 +15,7 @@ use sdk::Rest;
 use crate::cluster::InterruptCheck;
 use crate::cluster_client::ClusterClient;
 use crate::options::MirrorFlags;
-use crate::verdict::{Check, Verdict};
+use crate::verdict::{Check, NO_COMPLETE_LOG, Verdict};
 
 const VENUE: &str = "generated-a";
 const SYMBOL: &str = "SOLUSDT";
@@ -104,8 +104,11 @@ impl MirrorCheck {
 
     /// Compares a node's log with the venue. The logs of the others have the same events.
     pub(super) fn check(self, log: Option<&MirrorLog>) -> Check {
-        let verdict = match log.filter(|_| !self.venues.is_empty()) {
-            None => Verdict::LeftOut("only the drill's own nodes follow its mock venue".to_owned()),
+        let verdict = match log {
+            _ if self.venues.is_empty() => {
+                Verdict::LeftOut("only the drill's own nodes follow its mock venue".to_owned())
+            }
+            None => Verdict::LeftOut(NO_COMPLETE_LOG.to_owned()),
             Some(log) => log.verdict(self.first_step..current_step() + 1, self.failures),
         };
         Check { name: "mirror", verdict }

@@ -24,8 +24,8 @@ const IDLE_INTERVAL: Duration = Duration::from_millis(1);
 /// Around a fault each node gets an extra order this often, unless it has more than so many in flight.
 const PROBE_INTERVAL_US: u64 = 1_000;
 const PROBES_IN_FLIGHT_MAX: u64 = 3;
-/// While the load pauses, such orders show which nodes trade.
-const PAUSED_PROBE_INTERVAL_US: u64 = 20_000;
+/// While the load pauses, or if it has fewer orders than this, such orders show which nodes trade.
+const SLOW_PROBE_INTERVAL_US: u64 = 20_000;
 /// The extra orders that a node gets just before a fault.
 const BURST_ORDERS: u64 = 16;
 /// An order is late if its response comes this long after its time in the schedule.
@@ -209,10 +209,11 @@ fn trade(
         } else {
             load.send_due();
         }
-        let is_probing = is_paused || now_us() < shared.probe_until_us.load(Ordering::Acquire);
-        if is_probing && now_us() >= probe_at_us {
+        let is_hurried = !is_paused && now_us() < shared.probe_until_us.load(Ordering::Acquire);
+        let is_sparse = is_paused || options.rate * SLOW_PROBE_INTERVAL_US < 1_000_000;
+        if (is_hurried || is_sparse) && now_us() >= probe_at_us {
             probe_at_us =
-                now_us() + if is_paused { PAUSED_PROBE_INTERVAL_US } else { PROBE_INTERVAL_US };
+                now_us() + if is_hurried { PROBE_INTERVAL_US } else { SLOW_PROBE_INTERVAL_US };
             (0..options.nodes.len())
                 .for_each(|node| load.send_extra(node, 1, PROBES_IN_FLIGHT_MAX));
         }

@@ -36,3 +36,7 @@ impl Verdict {
         if let Verdict::Failed(lines) = self { lines } else { &[] }
     }
 }
+
+/// The reason why a check is left out if no node has the whole drill in its log.
+pub(super) const NO_COMPLETE_LOG: &str =
+    "retention has deleted the start of the drill from every log: raise limits.retention_bytes_max";

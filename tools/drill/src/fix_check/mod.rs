@@ -25,7 +25,7 @@ use protocol::rules::RULES_FIX;
 use sdk::Credentials;
 
 use crate::cluster::{DrillCluster, FixPorts, InterruptCheck};
-use crate::verdict::{Check, Verdict};
+use crate::verdict::{Check, NO_COMPLETE_LOG, Verdict};
 use record::Record;
 pub(super) use reports::LoggedReports;
 use trader::{Control, Trader};
@@ -116,6 +116,9 @@ impl FixOutcome {
         let verdict = match self.0 {
             Err(reason) => Verdict::LeftOut(reason),
             Ok(record) => match violations::find(&record, logs) {
+                found if found.is_empty() && logs.is_empty() => {
+                    Verdict::LeftOut(NO_COMPLETE_LOG.to_owned())
+                }
                 found if found.is_empty() => Verdict::Passed(record.summary()),
                 found => Verdict::Failed(found),
             },

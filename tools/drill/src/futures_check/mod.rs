@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow};
 
 use crate::cluster::{DrillCluster, InterruptCheck};
-use crate::verdict::{Check, Verdict};
+use crate::verdict::{Check, NO_COMPLETE_LOG, Verdict};
 pub(super) use log::FuturesLog;
 use record::Record;
 use trader::{Control, Trader};
@@ -101,6 +101,7 @@ impl FuturesOutcome {
             Err(reason) => Verdict::LeftOut(reason),
             Ok(record) => match (violations::find(&record, logs), logs.first()) {
                 (found, Some(log)) if found.is_empty() => Verdict::Passed(log.summary()),
+                (found, None) if found.is_empty() => Verdict::LeftOut(NO_COMPLETE_LOG.to_owned()),
                 (found, _) => Verdict::Failed(found),
             },
         };

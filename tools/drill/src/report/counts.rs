@@ -15,9 +15,12 @@ pub(crate) struct OrderCounts {
     pub(crate) lost: u64,
     pub(crate) twice: u64,
     pub(crate) denied: u64,
-    /// The orders without a response, and how many of them are in a log.
+    /// The orders that are older than every log.
+    pub(crate) unchecked: u64,
+    /// The orders without a response, and how many of them the logs have and lack. The rest is unchecked.
     pub(crate) unknown: u64,
     pub(crate) executed: u64,
+    pub(crate) not_executed: u64,
     /// By error code.
     pub(crate) rejections: BTreeMap<i32, u64>,
     /// The p50, the p99 and the maximum, from an order's time in the schedule to its response.
@@ -31,15 +34,18 @@ impl OrderCounts {
         requests: &Requests,
         findings: &[Finding],
     ) -> OrderCounts {
-        let found = |what: Difference| {
-            let of_kind = findings.iter().filter(|finding| finding.what == what);
-            of_kind.filter(|finding| numbers.contains(&finding.number)).count() as u64
+        let own = || findings.iter().filter(|finding| numbers.contains(&finding.number));
+        let found = |what: Difference| own().filter(|finding| finding.what == what).count() as u64;
+        let has_no_result = |finding: &&Finding| {
+            finding.what == Difference::Unchecked && !requests.get(finding.number).has_response()
         };
+        let unchecked_unknown = own().filter(has_no_result).count() as u64;
         let mut counts = OrderCounts {
             orders: numbers.len() as u64,
             lost: found(Difference::Lost),
             twice: found(Difference::Twice),
             denied: found(Difference::Denied),
+            unchecked: found(Difference::Unchecked),
             executed: found(Difference::Unanswered),
             ..OrderCounts::default()
         };
@@ -54,6 +60,7 @@ impl OrderCounts {
                 *counts.rejections.entry(code).or_default() += 1;
             }
         }
+        counts.not_executed = counts.unknown - counts.executed - unchecked_unknown;
         let latency = latencies.percentiles();
         counts.latency_us = [latency.p50_ns, latency.p99_ns, latency.max_ns].map(|ns| ns / 1_000);
         counts

@@ -21,7 +21,8 @@ type Column = (&'static str, fn(&Row) -> String);
 
 const P99_HEADING: &str = "p99 failover";
 const TARGET_HEADING: &str = "Target, median / p99";
-const COLUMNS: [Column; 12] = [
+const UNCHECKED_HEADING: &str = "Unchecked";
+const COLUMNS: [Column; 14] = [
     ("Runs", |row| row.runs.to_string()),
     ("Median failover", |row| format!("{} ms", milliseconds(row.first_us[0]))),
     (P99_HEADING, |row| format!("{} ms", milliseconds(row.first_us[1]))),
@@ -34,9 +35,11 @@ const COLUMNS: [Column; 12] = [
     ("Lost", |row| row.counts.lost.to_string()),
     ("Executed twice", |row| row.counts.twice.to_string()),
     ("Rejected but executed", |row| row.counts.denied.to_string()),
+    (UNCHECKED_HEADING, |row| row.counts.unchecked.to_string()),
     ("No response", |row| row.counts.unknown.to_string()),
     ("No response, executed", |row| row.counts.executed.to_string()),
     ("Elections", |row| row.elections.to_string()),
+    ("Downtime", |row| time(row.downtime.total_us)),
     ("Downtime budget", |row| format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)),
 ];
 
@@ -60,7 +63,8 @@ const CLIENT_NOTES: &str = "\
 const NOTES: &str = "\
     <dt>Failover<dd>The time from the fault to the first response to a new order at another node.\
     <dt>No response<dd>The trader queried the order by its client order id, and never sent it again.\
-    <dt>Downtime budget<dd>The longest failover, as a share of the 8.64&nbsp;s a day that an \
+    <dt>Downtime<dd>All times of the worst run in which no node served an order.\
+    <dt>Downtime budget<dd>The downtime, as a share of the 8.64&nbsp;s a day that an \
     availability of 99.99&nbsp;% allows.";
 
 pub(super) fn page(report: &Report, enforce_targets: bool) -> String {
@@ -74,14 +78,13 @@ pub(super) fn page(report: &Report, enforce_targets: bool) -> String {
 }
 
 fn verdict(report: &Report, enforce_targets: bool) -> String {
+    let incomplete = report
+        .incompleteness()
+        .map(|reason| format!("What was checked violated no guarantee, but {reason}."));
     let (class, word, sentence) = if !report.has_kept_guarantees() {
         ("bad", "Failed", "A guarantee was violated.")
-    } else if report.is_interrupted {
-        (
-            "late",
-            "Incomplete",
-            "The drill was interrupted. The runs until then violated no guarantee.",
-        )
+    } else if let Some(sentence) = &incomplete {
+        ("late", "Incomplete", sentence.as_str())
     } else if enforce_targets && !report.missed().is_empty() {
         ("late", "Failed", "Nothing was lost, but a target was missed.")
     } else {
@@ -135,6 +138,7 @@ fn tables(report: &Report, enforce_targets: bool) -> String {
     let mut columns = COLUMNS.to_vec();
     columns.retain(|(name, _)| enforce_targets || *name != TARGET_HEADING);
     columns.retain(|(name, _)| enforce_targets || report.has_p99() || *name != P99_HEADING);
+    columns.retain(|(name, _)| report.total.unchecked > 0 || *name != UNCHECKED_HEADING);
     let triangle = if enforce_targets { "A triangle: a target was missed. " } else { "" };
     let rejections = match report.total.rejected() {
         0 => String::new(),
@@ -158,6 +162,7 @@ fn table(report: &Report, columns: &[Column], enforce_targets: bool) -> String {
         let class = match (row.has_passed() && row.violations().is_empty(), is_in_time) {
             (false, _) => "state bad",
             (true, false) => "state late",
+            (true, true) if row.counts.unchecked > 0 => "state plain",
             (true, true) => "state good",
         };
         // A narrow screen shows each label beside its cell.
@@ -192,13 +197,13 @@ pub(crate) fn check_list(checks: &[Check]) -> String {
 fn timelines(report: &Report) -> String {
     let key = |role: Role| format!("<li><i class=\"{}\"></i>{}", role.as_str(), role_name(role));
     let mut text = format!(
-        "<h2>The slowest run of each fault</h2>\n<ul class=\"legend\">\
+        "<h2>The worst run of each fault</h2>\n<ul class=\"legend\">\
          <li><i class=\"orders\"></i>accepted orders<li><i class=\"latency\"></i>longest latency\
          <li><i class=\"failed\"></i>rejected or without a response<li><i class=\"fault\"></i>fault{}</ul>\n",
         ROLES.map(key).concat()
     );
     for row in &report.rows {
-        let note = format!("failover {} ms", milliseconds(row.first_us[2]));
+        let note = format!("downtime {}", time(row.downtime.total_us));
         text += &figure(row.fault.title(), &note, &row.slowest);
     }
     text

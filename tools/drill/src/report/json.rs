@@ -11,7 +11,7 @@ pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
     let missed = report.missed();
     let document = json!({
         "isPassed": report.has_passed() && (missed.is_empty() || !enforce_targets),
-        "isComplete": !report.is_interrupted,
+        "isComplete": report.incompleteness().is_none(),
         "nodes": report.nodes,
         "seconds": report.seconds,
         "orders": report.total.orders,
@@ -42,13 +42,13 @@ pub(crate) fn load(load: &Load) -> Value {
 
 /// Adds the counts to the object of a row.
 pub(crate) fn with_counts(mut row: Value, counts: &OrderCounts) -> Value {
-    let OrderCounts { unknown, executed, latency_us: [p50, p99, max], .. } = counts;
+    let OrderCounts { unknown, executed, not_executed, latency_us: [p50, p99, max], .. } = counts;
     row["orders"] = counts.orders.into();
     row["lost"] = counts.lost.into();
     row["executedTwice"] = counts.twice.into();
     row["deniedAndExecuted"] = counts.denied.into();
-    row["unknown"] =
-        json!({ "all": unknown, "executed": executed, "notExecuted": unknown - executed });
+    row["unchecked"] = counts.unchecked.into();
+    row["unknown"] = json!({ "all": unknown, "executed": executed, "notExecuted": not_executed });
     row["rejected"] = json!({ "all": counts.rejected(), "byCode": counts.rejections });
     row["latencyUs"] = json!({ "p50": p50, "p99": p99, "max": max });
     row
@@ -61,6 +61,8 @@ fn fault(row: &Row) -> Value {
         "runs": row.runs,
         "firstAnswerUs": { "p50": p50, "p99": p99, "max": max },
         "aimUs": row.target.map(|aim| json!({ "p50": aim.p50_us, "p99": aim.p99_us })),
+        "downtimeUs": row.downtime.total_us,
+        "longestOutageUs": row.downtime.longest_us,
         "elections": row.elections,
         "longestWaitUs": row.wait_us,
         "longestWaitCutOffUs": row.cut_off_us,

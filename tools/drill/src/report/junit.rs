@@ -17,11 +17,13 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
         }
         cases.push((row.fault.title().to_owned(), row.first_us[2] / 1_000, failures));
     }
-    if report.is_interrupted {
-        cases.push(("all runs".to_owned(), 0, vec!["the drill was interrupted".to_owned()]));
+    if let Some(reason) = report.incompleteness() {
+        cases.push(("all runs".to_owned(), 0, vec![reason]));
     }
     let slowest = report.rows.iter().map(|row| row.first_us[2]).max().unwrap_or(0);
     let mut summary = format!("slowest first answer: {} ms", milliseconds(slowest));
+    let downtime = report.rows.iter().map(|row| row.downtime.total_us).max().unwrap_or(0);
+    summary += &format!("; most downtime in a run: {} ms", milliseconds(downtime));
     if let Some(shortfall) = report.load.shortfall() {
         summary += &format!("; {shortfall}");
         if enforce_targets {

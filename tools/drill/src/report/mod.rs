@@ -4,6 +4,8 @@ mod counts;
 pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod junit;
+#[cfg(test)]
+mod planted;
 mod summary;
 mod table;
 #[cfg(test)]

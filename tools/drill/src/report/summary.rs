@@ -9,6 +9,7 @@ use super::timeline::Timeline;
 use crate::check::{Difference, Finding};
 use crate::failover::{Outcome, Run};
 use crate::fault::{FailoverTarget, Fault};
+use crate::outages::{Downtime, Outages};
 use crate::requests::{Completion, Request};
 use crate::traders::Load;
 use crate::verdict::Check;
@@ -55,6 +56,10 @@ pub(crate) struct Row {
     /// The time to the first new response: p50, p99 and maximum.
     pub(crate) first_us: [u64; 3],
     pub(crate) target: Option<FailoverTarget>,
+    /// The longest outage of all runs, and the highest sum of one run's outages.
+    pub(crate) downtime: Downtime,
+    /// Whether another node could have served the clients.
+    is_cluster: bool,
     /// The orders that were sent since the end of the row before it. The last row also has all later ones.
     pub(crate) counts: OrderCounts,
     /// The orders that a node executed and left without a response, although its stop was planned.
@@ -71,20 +76,21 @@ pub(crate) struct Row {
     pub(crate) return_us: u64,
     /// The furthest that a wrong clock has moved log time ahead.
     pub(crate) ahead_ms: u64,
-    /// The run with the slowest first response.
+    /// The run with the most downtime.
     pub(crate) slowest: Timeline,
 }
 
 impl Report {
     pub(crate) fn of(outcome: &Outcome, is_busy: bool) -> Report {
         let Outcome { runs, requests, findings, .. } = outcome;
+        let outages = Outages::of(0..requests.count(), requests);
         let mut rows = Vec::new();
         let mut began_us = 0;
         let mut groups = runs.chunk_by(|run, next| run.fault == next.fault).peekable();
         while let Some(group) = groups.next() {
             let last = groups.peek().and(group.last());
             let ended_us = last.map_or(u64::MAX, |run| run.ended_us);
-            rows.push(Row::of(group, began_us..ended_us, outcome, is_busy));
+            rows.push(Row::of(group, began_us..ended_us, outcome, &outages, is_busy));
             began_us = ended_us;
         }
         let mut violations = Vec::new();
@@ -114,9 +120,21 @@ impl Report {
         }
     }
 
-    /// Whether all runs were made, and no guarantee was violated.
+    /// Whether the drill is complete, and no guarantee was violated.
     pub(crate) fn has_passed(&self) -> bool {
-        !self.is_interrupted && self.has_kept_guarantees()
+        self.incompleteness().is_none() && self.has_kept_guarantees()
+    }
+
+    /// The reason why a drill without a violation proves less than it should.
+    pub(crate) fn incompleteness(&self) -> Option<String> {
+        if self.is_interrupted {
+            return Some("the drill was interrupted".to_owned());
+        }
+        let unchecked @ 1.. = self.total.unchecked else { return None };
+        Some(format!(
+            "retention has deleted the logs of {} (raise limits.retention_bytes_max)",
+            count(unchecked as usize, "unchecked order")
+        ))
     }
 
     pub(crate) fn has_kept_guarantees(&self) -> bool {
@@ -154,7 +172,13 @@ fn describe(findings: &[Finding], what: Difference) -> Vec<String> {
 
 impl Row {
     /// `runs` follow each other, and have one fault. The row has the orders that were sent in `time_us`.
-    fn of(runs: &[Run], time_us: Range<u64>, outcome: &Outcome, is_busy: bool) -> Row {
+    fn of(
+        runs: &[Run],
+        time_us: Range<u64>,
+        outcome: &Outcome,
+        outages: &Outages,
+        is_busy: bool,
+    ) -> Row {
         let Outcome { requests, findings, roles, .. } = outcome;
         let fault = runs[0].fault;
         let mut firsts: Vec<u64> = runs.iter().map(|run| run.first_us).collect();
@@ -171,6 +195,8 @@ impl Row {
             runs: runs.len() as u64,
             first_us: [50, 99, 100].map(|percent| percentile(&firsts, percent)),
             target: if roles.len() > 1 { fault.target(is_busy) } else { None },
+            downtime: Downtime::default(),
+            is_cluster: roles.len() > 1,
             dropped_responses: findings.iter().filter(is_dropped).count() as u64,
             counts: OrderCounts::of(numbers, requests, findings),
             backlog_us: runs.iter().all(|run| run.has_caught_up).then_some(0),
@@ -182,8 +208,16 @@ impl Row {
             ahead_ms: runs.iter().map(|run| run.ahead_ms).max().unwrap_or(0),
             slowest: Timeline::default(),
         };
+        // An outage belongs to the last fault before it, also if that fault seemed to be over.
+        let downtime = |run: &Run| {
+            let next = outcome.runs.iter().find(|next| next.signal_us > run.signal_us);
+            outages.downtime(run.signal_us..next.map_or(u64::MAX, |next| next.signal_us))
+        };
         let mut began_us = time_us.start;
         for run in runs {
+            let Downtime { longest_us, total_us } = downtime(run);
+            row.downtime.longest_us = row.downtime.longest_us.max(longest_us);
+            row.downtime.total_us = row.downtime.total_us.max(total_us);
             let numbers = requests.sent_in(began_us..run.ended_us);
             began_us = run.ended_us;
             numbers.clone().for_each(|number| row.add_wait(requests.get(number), run));
@@ -191,7 +225,7 @@ impl Row {
                 backlog_us(run.signal_us..run.signal_us + run.first_us, numbers, requests);
             row.backlog_us = row.backlog_us.map(|longest| longest.max(backlog_us));
         }
-        if let Some(run) = runs.iter().max_by_key(|run| run.first_us) {
+        if let Some(run) = runs.iter().max_by_key(|run| downtime(run).total_us) {
             row.slowest = Timeline::around(
                 run.signal_us..run.healed_us,
                 run.ended_us + AFTER_US,
@@ -205,10 +239,10 @@ impl Row {
 
     fn add_wait(&mut self, request: &Request, run: &Run) {
         let waited_us = request.ended_us.saturating_sub(request.sent_us);
-        let is_hit = usize::from(request.node) == run.victim;
+        let is_hit = usize::from(request.node) == run.victim && !run.fault.restarts_all();
         if is_hit && run.fault.leaves_it_alive() {
             self.cut_off_us = self.cut_off_us.max(waited_us);
-        } else if !is_hit && !run.fault.restarts_all() {
+        } else if !is_hit {
             self.wait_us = self.wait_us.max(waited_us);
         }
     }
@@ -228,8 +262,18 @@ impl Row {
             check("the first new response came, at p99,", self.first_us[1], target.p99_us);
         }
         check("once the fault had ended, new responses came", self.return_us, RETURN_US_MAX);
+        if self.is_cluster {
+            check("in the longest outage a response came", self.downtime.longest_us, WAIT_US_MAX);
+        }
         check("on a node that was up a response came", self.wait_us, WAIT_US_MAX);
         check("on the node that was cut off a response came", self.cut_off_us, CUT_OFF_US_MAX);
+        if self.fault.restarts_all()
+            && let failed @ 1.. = self.counts.unknown + self.counts.rejected()
+        {
+            let orders = count(failed as usize, "order");
+            missed
+                .push(format!("{title}: {orders} got an error or no response; the target is none"));
+        }
         missed
     }
 
@@ -257,9 +301,9 @@ impl Row {
         self.counts.lost == 0 && self.counts.twice == 0 && self.counts.denied == 0
     }
 
-    /// The slowest failover as a share of the daily downtime budget of 8.64 s, in tenths of a percent.
+    /// The downtime as a share of the daily downtime budget of 8.64 s, in tenths of a percent.
     pub(crate) const fn budget_share(&self) -> u64 {
-        (self.first_us[2] * 1_000).div_ceil(DOWNTIME_BUDGET_US)
+        (self.downtime.total_us * 1_000).div_ceil(DOWNTIME_BUDGET_US)
     }
 }
 

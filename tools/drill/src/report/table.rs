@@ -11,7 +11,9 @@ type Column = (&'static str, usize, fn(&Row) -> String);
 
 const P99_HEADING: &str = "p99 ms";
 const TARGET_HEADING: &str = "target ms";
-const COLUMNS: [Column; 11] = [
+const DENIED_HEADING: &str = "rejected but executed";
+const UNCHECKED_HEADING: &str = "unchecked";
+const COLUMNS: [Column; 14] = [
     ("runs", 6, |row| row.runs.to_string()),
     ("p50 ms", 9, |row| milliseconds(row.first_us[0])),
     (P99_HEADING, 9, |row| milliseconds(row.first_us[1])),
@@ -21,10 +23,13 @@ const COLUMNS: [Column; 11] = [
         row.target.map_or_else(|| "-".to_owned(), target)
     }),
     ("lost", 8, |row| row.counts.lost.to_string()),
-    ("twice", 7, |row| (row.counts.twice + row.counts.denied).to_string()),
+    ("twice", 7, |row| row.counts.twice.to_string()),
+    (DENIED_HEADING, 23, |row| row.counts.denied.to_string()),
+    (UNCHECKED_HEADING, 11, |row| row.counts.unchecked.to_string()),
     ("no response", 13, |row| row.counts.unknown.to_string()),
     ("but executed", 14, |row| row.counts.executed.to_string()),
     ("elections", 11, |row| row.elections.to_string()),
+    ("downtime ms", 13, |row| milliseconds(row.downtime.total_us)),
     ("downtime budget", 17, |row| {
         format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)
     }),
@@ -60,12 +65,14 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     let mut columns = COLUMNS.to_vec();
     columns.retain(|(name, ..)| enforce_targets || *name != TARGET_HEADING);
     columns.retain(|(name, ..)| enforce_targets || report.has_p99() || *name != P99_HEADING);
+    columns.retain(|(name, ..)| total.denied > 0 || *name != DENIED_HEADING);
+    columns.retain(|(name, ..)| total.unchecked > 0 || *name != UNCHECKED_HEADING);
     let mut text = format_rows("what happened", &columns, rows);
     text += &format_rows("what clients saw", &CLIENT_COLUMNS, rows);
     text += &format!(
         "{} orders in {seconds} s on {} and {}, {commands} commands in every log.\n\
-         ms in the first table: from the fault to the first new response.\n\
-         downtime budget: the longest failover as a share of the 8.64 s a day that 99.99 % allows.\n\
+         p50 and max in the first table: from the fault to the first new response.\n\
+         downtime: all times of the worst run in which no node served an order. The budget of 99.99 % is 8.64 s a day.\n\
          backlog: from the fault until the waiting orders were answered, and no response was 100 ms late.\n",
         total.orders,
         count(*nodes, "node"),
@@ -74,8 +81,7 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     if total.unknown > 0 {
         text += &format!(
             "no response: the traders sent none of these orders again. Executed: {}. Not executed: {}.\n",
-            total.executed,
-            total.unknown - total.executed,
+            total.executed, total.not_executed,
         );
     }
     if total.rejected() > 0 {
@@ -94,17 +100,17 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     for line in report.all_violations().iter().chain(&missed) {
         text += &format!("! {line}\n");
     }
-    let (result, reason) = if !report.has_kept_guarantees() {
-        ("failed", "a guarantee was violated")
-    } else if report.is_interrupted {
-        ("incomplete", "the drill was interrupted; the runs until then violated no guarantee")
+    let result = if !report.has_kept_guarantees() {
+        "failed: a guarantee was violated".to_owned()
+    } else if let Some(reason) = report.incompleteness() {
+        format!("incomplete: {reason}; what was checked violated no guarantee")
     } else if missed.is_empty() {
-        ("passed", "no acknowledged order is missing, none was executed twice")
+        "passed: no acknowledged order is missing, none was executed twice".to_owned()
     } else {
-        ("failed", "nothing was lost, but it took too long")
+        "failed: nothing was lost, but it took too long".to_owned()
     };
     match load.shortfall() {
-        Some(shortfall) => format!("{text}{result}: {reason}; {shortfall}\n"),
-        None => format!("{text}{result}: {reason}\n"),
+        Some(shortfall) => format!("{text}{result}; {shortfall}\n"),
+        None => format!("{text}{result}\n"),
     }
 }

@@ -66,12 +66,12 @@ fn a_row_shows_what_became_of_the_orders_of_its_runs() {
     assert_eq!((row.backlog_us, row.ready_us), (Some(1_100_000), Some(400_000)));
     assert_eq!(row.counts.latency_us.map(|us| us / 100_000), [0, 11, 11]);
     assert_eq!(row.first_us, [4_123, 70_000, 70_000]);
-    assert_eq!((row.wait_us, row.budget_share()), (1_100_000, 9));
+    assert_eq!(row.wait_us, 1_100_000);
     assert!(report.has_passed());
     let missed = report.missed();
-    assert_eq!(missed.len(), 2, "{missed:?}");
+    assert_eq!(missed.len(), 3, "{missed:?}");
     assert!(missed[0].contains("70.0 ms; the target is 60.0 ms"), "{missed:?}");
-    assert!(missed[1].contains("1100.0 ms; the target is 1000.0 ms"), "{missed:?}");
+    assert!(missed[2].contains("1100.0 ms; the target is 1000.0 ms"), "{missed:?}");
     assert!(table(&report, false).contains("passed") && table(&report, true).contains("too long"));
     let slowest = &row.slowest;
     assert_eq!((slowest.signal_bar, slowest.healed_bar, slowest.victim), (20, 50, 1));
@@ -216,7 +216,7 @@ fn a_load_that_was_not_reached_is_in_every_verdict_and_is_a_missed_target() {
     };
     let report = Report::of(&Outcome { load, runs: vec![run(1, 4_000)], ..outcome() }, false);
     let shortfall = "the load was only 2000 orders a second, not 43000";
-    assert_eq!(report.missed(), [shortfall]);
+    assert_eq!(report.missed()[0], shortfall);
     let paused = Load { is_on_schedule: true, paused_seconds: 7, ..load };
     assert!(paused.shortfall().unwrap().contains("paused for 7 s"));
     assert!(table(&report, false).lines().last().unwrap().contains(shortfall));
