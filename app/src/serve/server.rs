@@ -305,7 +305,7 @@ impl Server {
                 Some(Apis { gateway, fix, .. }) => {
                     let save = || {
                         let mut views =
-                            FrozenViews::of(&mut gateway.views().views, fix.save_sessions());
+                            FrozenViews::of(&mut gateway.views().views, fix.copy_sessions());
                         views.order_counts = gateway.shared.limits().save_orders();
                         self.view_snapshots.save(&facts, engine, views.serialize(), &false.into())
                     };

@@ -15,7 +15,7 @@ use engine::Engine;
 use gateway_core::state::ViewQueue;
 use gateway_core::state::history_storage::SavedHistory;
 use gateway_core::{Host, Options, Views};
-use gateway_fix::Fix;
+use gateway_fix::{Fix, SessionStore};
 use history_files::{HistoryWriter, UnsyncedFiles};
 use marketdata::orders::OrderBooks;
 use node::Pacer;
@@ -39,11 +39,11 @@ pub(super) struct FrozenViews {
     pub(super) order_counts: Vec<u8>,
     /// `None` if the views have dropped them.
     order_books: Option<Vec<u8>>,
-    fix_sessions: Vec<u8>,
+    fix_sessions: SessionStore,
 }
 
 impl FrozenViews {
-    pub(super) fn of(views: &mut Views, fix_sessions: Vec<u8>) -> FrozenViews {
+    pub(super) fn of(views: &mut Views, fix_sessions: SessionStore) -> FrozenViews {
         FrozenViews {
             history: views.save_history(),
             order_counts: views.order_counts.save(&views.rate_limits),
@@ -61,7 +61,7 @@ impl FrozenViews {
             files: history.files,
             order_counts,
             order_books,
-            fix_sessions,
+            fix_sessions: fix_sessions.save(),
         }
     }
 }
@@ -123,7 +123,7 @@ impl ViewSnapshots {
             Box::new(move |core| {
                 if let Some((fix, queue)) = fix.upgrade().zip(queue.upgrade()) {
                     let views = queue.pause(
-                        || FrozenViews::of(&mut core.views, fix.save_sessions()),
+                        || FrozenViews::of(&mut core.views, fix.copy_sessions()),
                         || Sequence(cursors.load(CursorKind::Published).sequence),
                     );
                     // Nobody waits for them if the exchange stops.
@@ -179,7 +179,7 @@ impl ViewSnapshots {
             seen.context("history that is kept for the next start")?;
         }
         models.views.settle();
-        Ok(FrozenViews::of(&mut models.views, models.fix_sessions.save()).serialize())
+        Ok(FrozenViews::of(&mut models.views, models.fix_sessions.clone()).serialize())
     }
 
     /// Saves the views for the next start. They and `engine` must be as of the command in `facts`.

@@ -41,9 +41,9 @@ impl Fix {
         }))
     }
 
-    /// Serializes the standard sessions, as of the views.
-    pub fn save_sessions(&self) -> Vec<u8> {
-        self.standard.connections.lock().store.save()
+    /// Returns the standard sessions, as of the views. The copy shares the bodies of their messages.
+    pub fn copy_sessions(&self) -> Store {
+        self.standard.connections.lock().store.clone()
     }
 }
 
