@@ -309,13 +309,21 @@ impl Machines {
                 let clock = FakeClock::new(&library, &self.folder.path().join("time"))?;
                 clock.set(clock_offset_s)?;
                 self.nodes[standby - 1].clock = Some(clock);
-                self.expect_difference(standby, primary, "wrong clock")?;
+                self.restart_standby(standby, primary)?;
+                if self.nodes[standby - 1].id().is_some_and(platform::faketime::is_loaded_in) {
+                    self.expect_difference(standby, "wrong clock")?;
+                } else {
+                    println!(
+                        "left out: the standby's wrong clock: it needs a dynamically linked binary"
+                    );
+                }
                 self.nodes[standby - 1].clock = None;
             }
             Err(error) => println!("left out: the standby's wrong clock: {error}"),
         }
         let flags = std::mem::take(&mut self.nodes[standby - 1].flags);
-        self.expect_difference(standby, primary, "--mirror")?;
+        self.restart_standby(standby, primary)?;
+        self.expect_difference(standby, "--mirror")?;
         self.nodes[standby - 1].flags = flags;
         self.restart_standby(standby, primary)
     }
@@ -326,8 +334,7 @@ impl Machines {
         self.wait_for_standby(standby, primary)
     }
 
-    fn expect_difference(&mut self, standby: usize, primary: usize, name: &str) -> Result<()> {
-        self.restart_standby(standby, primary)?;
+    fn expect_difference(&mut self, standby: usize, name: &str) -> Result<()> {
         let response = self.client.admin(standby, "POST", "standby/promote", &json!({}));
         let is_rejected = !response.is_ok() && response.body.to_string().contains(name);
         self.client.expect(Check::SitesDifferences, is_rejected, || {
