@@ -39,6 +39,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("common/story", "story", "protocol").system_tests("story explain"),
     row("engine", "engine", "protocol").system_tests("determinism capture cascade futures_views mirror::rules mirror::policies"),
     row("replication/sequencer", "sequencer", "protocol store").system_tests("inline_execution serve::cluster"),
+    row("replication/protobuf-build", "protobuf-build", "").system_tests("serve::cluster"),
     row("replication/raft", "replication", "protocol store").system_tests("faults serve::cluster serve::cluster_faults serve::behind"),
     row("replication/node", "node", "protocol platform cli-support status store history-files bus story engine sequencer replication").system_tests("background_snapshots copies faults hung_disk inline_execution retention serve::cluster serve::halted serve::standby"),
     row("marketdata/generator", "generator", "protocol").system_tests("serve::generated_market serve::demo_history").suites("generated_prices"),

@@ -159,6 +159,9 @@ fn bench_engine(root: &Path, arguments: &[&str]) -> Result<()> {
     let target = target_folder(root);
     let mut command = bench(&root.join("tests/bench/peers/Cargo.toml"));
     command.arg("--config").arg(root.join("Cargo.toml")).arg("--target-dir").arg(target);
+    // Cargo would look for a patch of a configuration file one folder too high.
+    let patch = root.join("replication/protobuf-build");
+    command.arg("--config").arg(format!("patch.crates-io.protobuf-build.path={patch:?}"));
     call(command.arg("--").args(arguments))
 }
 
