@@ -41,6 +41,9 @@ pub struct Replay {
     /// Whether a date such as 01/02/2024 has the day or the month first; default: inferred from the files
     #[arg(long, value_name = "dmy|mdy", requires = "out")]
     date_order: Option<recordings::DateOrder>,
+    /// Kind and columns of tables, as in trades,time=ts,price=px,quantity=#3; may be repeated; default: recognized
+    #[arg(long, value_name = "KIND,ROLE=COLUMN,…", requires = "out")]
+    table: Vec<recordings::TableStatement>,
 }
 
 /// Returns `Ok(false)` if something is not as expected.
@@ -98,7 +101,8 @@ impl Replay {
         signals: &Signals,
         out: &mut dyn Write,
     ) -> Result<(bool, [u64; 2])> {
-        let is_raw = self.symbols.is_empty() && self.recordings.has_raw_messages();
+        let is_raw =
+            self.symbols.is_empty() && self.table.is_empty() && self.recordings.has_raw_messages();
         let is_expected = if is_raw {
             feeds::replay(
                 &self.recordings,
@@ -129,6 +133,7 @@ impl Replay {
             symbols: self.symbols.clone(),
             timezone: self.timezone.clone(),
             date_order: self.date_order,
+            tables: self.table.clone(),
             ..recordings::Options::default()
         };
         let recording = Recording::open(&self.recordings.files, &options)?;
@@ -136,6 +141,7 @@ impl Replay {
         recording
             .warnings()
             .iter()
+            .chain(recording.caveats())
             .try_for_each(|warning| writeln!(out, "{}", Escaped(warning)))?;
         let mut events = Vec::new();
         let mut sources = Vec::new();

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use cli_support::open::path_parser;
-use recordings::{DateOrder, Interval, Zone};
+use recordings::{DateOrder, Interval, TableStatement, Zone};
 
 #[derive(Debug, Clone, Default, Args)]
 pub struct ReadOptions {
@@ -21,6 +21,9 @@ pub struct ReadOptions {
     /// Whether a date such as 01/02/2024 has the day or the month first; default: inferred from the files
     #[arg(long, value_name = "dmy|mdy")]
     pub date_order: Option<DateOrder>,
+    /// Kind and columns of tables, as in trades,time=ts,price=px,quantity=#3; may be repeated; default: recognized
+    #[arg(long, value_name = "KIND,ROLE=COLUMN,…")]
+    pub table: Vec<TableStatement>,
     /// File or folder whose candles are the mark prices of futures; may be repeated
     #[arg(long, value_name = "PATH", value_parser = path_parser())]
     pub mark: Vec<PathBuf>,
@@ -32,6 +35,7 @@ impl ReadOptions {
         self.timezone.is_some()
             || self.interval.is_some()
             || self.date_order.is_some()
+            || !self.table.is_empty()
             || !self.mark.is_empty()
     }
 
@@ -41,6 +45,7 @@ impl ReadOptions {
             timezone: self.timezone.clone(),
             interval: self.interval,
             date_order: self.date_order,
+            tables: self.table.clone(),
             marks: self.mark.clone(),
             ..recordings::Options::default()
         }

@@ -42,6 +42,19 @@ def write_tables() -> None:
     feather.write_feather(named, HERE / "symbols.zstd.feather", "zstd")
 
 
+def write_books() -> None:
+    sides: dict[str, list[list[list[float]]]] = {"bids": [[[9, 1], [8.5, 2]], []], "asks": [[[10, 3]], [[11, 4]]]}
+    lists = pa.table({"time": TIMES[:2], **sides})
+    objects = {
+        side: [[{"price": price, "size": size} for price, size in book] for book in books]
+        for side, books in sides.items()
+    }
+    options = {"store_schema": False, "write_statistics": False}
+    parquet.write_table(lists, HERE / "lists.parquet", **options)
+    parquet.write_table(pa.table({"time": TIMES[:2], **objects}), HERE / "objects.parquet", **options)
+    feather.write_feather(lists, HERE / "lists.feather", "lz4")
+
+
 def write_dbn(name: str, schema: dbn.Schema, records: list[Any]) -> None:
     days = {"start_date": datetime.date(2024, 1, 1), "end_date": datetime.date(2024, 1, 2)}
     mapping = SimpleNamespace(raw_symbol="ABH4", intervals=[SimpleNamespace(symbol="7", **days)])
@@ -73,4 +86,5 @@ def write_databento() -> None:
 
 
 write_tables()
+write_books()
 write_databento()

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use crate::captures::updates::Kind as Capture;
 use crate::databento::OtherSchema;
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use cli_support::open::{Archive, Kind, home};
 use cli_support::progress::Progress;
 use marketdata::names::{Pair, split_at_quote};
 
-use crate::formats::{ContractData, Format};
+use crate::formats::{ContractData, Format, Recognition};
 use crate::input::Input;
 use crate::part::Findings;
 use crate::symbol::{Options, in_path};
@@ -36,8 +36,8 @@ const FUNDING_PATH: &str = "-funding_rate.";
 const RECORDING_ENDINGS: [&str; 8] =
     [".csv", ".zip", ".npz", ".gz", ".zst", ".dbn", ".parquet", ".feather"];
 
-const UNKNOWN: &str = "line 1 begins no recording that is known here: name a table with the columns time, \
-     open, high, low and close, or another format of `outcry docs reference/recordings`";
+const UNKNOWN: &str = "line 1 begins no recording that is known here: name a table of candles, trades, \
+     quotes or books with a time in each row, or another format of `outcry docs reference/recordings`";
 
 /// Files grouped by their reader, in the order of their paths.
 #[derive(Default)]
@@ -72,6 +72,9 @@ impl Files {
                 findings.rejections.push(error);
             }
         }
+        if findings.rejections.is_empty() {
+            findings.rejections.extend(files.unused_statement(options));
+        }
         let has_others = !files.archives.is_empty() || !files.compact.is_empty();
         if !has_others || files.captures.iter().any(|(kind, _)| *kind == Capture::Feed) {
             std::mem::take(&mut files.exchange_infos)
@@ -79,6 +82,18 @@ impl Files {
                 .for_each(|file| files.add_capture(Capture::Feed, &file.path));
         }
         files
+    }
+
+    /// A `--table` with a misspelled column must not leave a file to be read in another way.
+    fn unused_statement(&self, options: &Options) -> Option<anyhow::Error> {
+        let archives = self.archives.iter().map(|(_, format)| format);
+        let formats = archives.chain(self.contracts.iter().map(|(_, format, _)| format));
+        let used = BTreeSet::from_iter(formats.filter_map(Format::statement));
+        let (_, unused) =
+            options.tables.iter().enumerate().find(|(index, _)| !used.contains(index))?;
+        Some(anyhow!(
+            "no file has all columns of --table '{unused}': check them with `outcry market info`, without that flag"
+        ))
     }
 
     /// A folder or an archive may contain other files besides market data.
@@ -188,7 +203,7 @@ fn contents(named: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
 
 fn contents_of_file(file: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
     let with_content = |input: Input| {
-        let content = content(&input).with_context(|| input.to_string())?;
+        let content = content(&input, options).with_context(|| input.to_string())?;
         let content = for_futures(&input.path, content, options);
         Ok((input, content))
     };
@@ -303,7 +318,7 @@ fn members(file: &Input) -> Result<Vec<Input>> {
     Ok(members.into_iter().map(|it| Input { path: path.clone(), member: Some(it) }).collect())
 }
 
-fn content(input: &Input) -> Result<Content> {
+fn content(input: &Input, options: &Options) -> Result<Content> {
     let head = match input.head() {
         Err(error) if error.is::<OtherSchema>() => return Ok(Content::Other(error.to_string())),
         head => head?,
@@ -312,14 +327,15 @@ fn content(input: &Input) -> Result<Content> {
     if kind == Some(Kind::Market) {
         return Ok(Content::Compact);
     }
-    let rejection = match Format::of(input, &head)? {
-        Ok(formats) if !formats.is_empty() => return Ok(Content::Archive(formats)),
-        found => found.err(),
+    let (rejection, advice) = match Format::of(input, &head, options)? {
+        Recognition::Formats(formats) => return Ok(Content::Archive(formats)),
+        Recognition::Rejected(reason) => (Some(reason), None),
+        Recognition::Unknown(advice) => (None, advice),
     };
     let other = |why: &str| Content::Other(why.to_owned());
     let kind = kind.or_else(|| kind_after_first_line(&head));
     let may_be_table = match kind {
-        None | Some(Kind::BinancePublicData) => true,
+        None | Some(Kind::BinancePublicData | Kind::Tardis | Kind::Databento) => true,
         // A table may have the address of its source as a title.
         Some(Kind::FeedRecording) => !head.contains(&b'{'),
         Some(_) => false,
@@ -336,10 +352,10 @@ fn content(input: &Input) -> Result<Content> {
         Some(Kind::Tardis) => other(
             "Tardis' CSV with other columns: take incremental_book_L2, book_snapshot_5, book_snapshot_25, quotes, trades or derivative_ticker",
         ),
-        Some(Kind::BinancePublicData) => other(
+        Some(Kind::BinancePublicData) => other(advice.as_deref().unwrap_or(
             "Binance's public data with other columns: take trades, aggTrades, klines, bookTicker, \
              bookDepth or fundingRate",
-        ),
+        )),
         Some(kind) => Content::Other(format!("holds {kind}")),
         None if head.trim_ascii().is_empty() => other("empty: download or copy it again"),
         None if head.starts_with(b"{")
@@ -347,11 +363,13 @@ fn content(input: &Input) -> Result<Content> {
         {
             Content::Capture(Capture::Feed, "Bitget's products")
         }
-        // The rows are bare numbers, so only the file name identifies the format.
-        None if input.names().any(|name| name.contains("_orderbook_")) => {
+        // The rows are whole numbers, so only the file name identifies the format.
+        None if input.names().any(|name| name.contains("_orderbook_"))
+            && (advice.is_none() || !head.contains(&b'.')) =>
+        {
             Content::Capture(Capture::Lobster, "LOBSTER order book")
         }
-        None => other(UNKNOWN),
+        None => other(advice.as_deref().unwrap_or(UNKNOWN)),
     })
 }
 

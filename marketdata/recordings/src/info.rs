@@ -38,7 +38,7 @@ pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result
     let played = match recording {
         Err(_) if !faults.is_empty() => Ok(()),
         Err(_) if findings.symbols.is_empty() && findings.contract_files > 0 => Ok(()),
-        recording => recording.and_then(|recording| print(&recording, out)),
+        recording => recording.and_then(|recording| print(&recording, &findings.snapshots, out)),
     };
     faults.extend(
         played.err().map(|it| format!("{it:#}")).filter(|it| !findings.damage.contains(it)),
@@ -48,7 +48,8 @@ pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result
     Ok(())
 }
 
-fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
+/// `snapshots` has the number of books in the tables, whose listings are the first.
+fn print(recording: &Recording, snapshots: &[u64], out: &mut dyn Write) -> Result<()> {
     recording.caveats().iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
     let mut tallies = vec![Tally::default(); recording.listings().len()];
     let mut progress = Progress::new("playing", true);
@@ -61,6 +62,9 @@ fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
         Ok(())
     });
     progress.end();
+    for (tally, in_tables) in tallies.iter_mut().zip(snapshots) {
+        tally.snapshots = tally.snapshots.max(*in_tables);
+    }
     for (listing, tally) in recording.listings().iter().zip(&tallies) {
         describe(listing, out)?;
         tally.print(out)?;

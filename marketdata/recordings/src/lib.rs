@@ -44,6 +44,7 @@ pub use captures::listing::split_symbol;
 pub use contracts::uncovered;
 pub use convert::{convert, write_compact};
 pub use date::{DateOrder, Zone};
+pub use formats::statement::TableStatement;
 pub use info::info;
 pub use interval::Interval;
 pub use known_depth::known_prices;

@@ -48,6 +48,10 @@ pub(crate) struct Findings {
     pub(crate) files: Vec<String>,
     /// Notes on data that was sorted or left out.
     pub(crate) notes: Vec<String>,
+    /// Warnings that belong into the report of a backtest, as whole sentences.
+    pub(crate) caveats: Vec<String>,
+    /// For each listing of the tables, the number of whole books in them. Those are played as changes.
+    pub(crate) snapshots: Vec<u64>,
     /// Errors of files that are valid up to some point.
     pub(crate) damage: Vec<String>,
     /// Errors of files that are unusable.

@@ -304,6 +304,7 @@ impl Recording {
         recording.find_ticks()?;
         recording.caveats =
             caveats::of(&recording.listings, recording.recorded_updates()?.flatten());
+        recording.caveats.extend_from_slice(&findings.caveats);
         let contracts = options.is_futures.then(|| Arc::new(contracts));
         Ok(Recording { start: first?.time, contracts, ..recording })
     }

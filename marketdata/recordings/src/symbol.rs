@@ -1,19 +1,16 @@
 //! The options for reading files, the symbol in a file's path, and its base and quote assets.
 
 use crate::captures::listing::split_symbol;
-use percent_encoding::percent_decode_str;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 
 use crate::date::{DateOrder, Zone};
+use crate::formats::statement::TableStatement;
 use crate::interval::Interval;
 
 /// The maximum number of symbols in one recording.
 pub(crate) const SYMBOLS_MAX: usize = 20_000;
-/// The names of a column with the symbol, in the order of preference.
-pub(crate) const SYMBOL_COLUMNS: &str =
-    "symbol|ticker|pair|instrument_name|inst_id|instrument|product_id|instrument_id|code|name";
 /// Words in the names of files that are neither a ticker nor a base asset.
 const COMMON_WORDS: &[&str] = &[
     "ALL", "BARS", "BINANCE", "BITFINEX", "BITSTAMP", "BYBIT", "CANDLES", "COINBASE", "CSV",
@@ -38,6 +35,8 @@ pub struct Options {
     pub interval: Option<Interval>,
     /// The order of day and month; by default it is inferred.
     pub date_order: Option<DateOrder>,
+    /// The kinds and columns of tables; by default they are recognized.
+    pub tables: Vec<TableStatement>,
     /// The seed of the price path inside candles.
     pub seed: u64,
     /// The settings of a book that is generated around quotes or depth bands.
@@ -220,17 +219,6 @@ fn one_word(words: &[&str]) -> Option<String> {
     let symbol = [word.as_str(), letters].into_iter().chain(without_unit).find(is_pair)?;
     let is_perpetual = words.get(1).is_some_and(|it| it.eq_ignore_ascii_case("PERP"));
     Some(if is_perpetual { format!("{symbol}_PERP") } else { symbol.to_owned() })
-}
-
-/// The symbol in `symbol=ETHUSDT/year=2024/part-0.parquet`, as Arrow, Spark and DuckDB partition a table.
-pub(crate) fn in_partition(path: &Path) -> Option<String> {
-    let path = std::path::absolute(path).ok()?;
-    path.ancestors().skip(1).find_map(|folder| {
-        let (column, value) = folder.file_name()?.to_str()?.split_once('=')?;
-        let value = percent_decode_str(value).decode_utf8().ok()?;
-        let is_symbol = SYMBOL_COLUMNS.split('|').any(|it| normalized(it) == normalized(column));
-        (is_symbol && !value.is_empty()).then(|| value.to_uppercase())
-    })
 }
 
 /// The pair in `BTCUSDT/1m/2024.csv`.

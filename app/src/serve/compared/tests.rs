@@ -34,7 +34,7 @@ const LOCAL_SETTINGS: &[(&str, &str)] = &[
 
 /// They only name settings, or concern the process.
 const LOCAL_FLAGS: &str = "config stocks pin data set listen ready-file with-parent";
-const FLAGS_OF_RECORDINGS: &str = "market funding-rate timezone interval date-order mark spread slippage depth speed \
+const FLAGS_OF_RECORDINGS: &str = "market funding-rate timezone interval date-order table mark spread slippage depth speed \
                                    from to loop now lockstep own-clock";
 /// Together these have every compared flag, in the form that `flags` returns.
 const COMMAND_LINES: [&str; 2] = [

@@ -12,6 +12,7 @@ mod plan;
 mod player;
 mod scale;
 mod sequence;
+mod snapshots;
 mod sort;
 mod source;
 mod survey;

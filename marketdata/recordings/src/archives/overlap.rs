@@ -1,10 +1,14 @@
-//! Tells whether two files of candles for the same time are of one market. Spot and futures have nearly the same prices,
-//! so only the single candles show that.
+//! Tells whether two files for the same time are of one market. Other venues and futures have nearly the same
+//! prices, so only the single rows show that.
 
 use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Result, bail};
+use cli_support::escaped::Escaped;
 
 use super::source::Source;
-use crate::formats::row::Event;
+use crate::formats::row::{Event, Name, Topic, UNKNOWN_VENUE};
 use crate::symbol::{Options, bare};
 
 /// The most candles that are compared, and the fewest that decide. A download's last candle is often unfinished.
@@ -14,15 +18,92 @@ const DIFFERENT_MIN: u32 = 3;
 const DIFFERENT_PARTS: u32 = 4;
 /// A price that was saved as a float of 32 bits is off by less than one part in this many.
 const FLOAT_PARTS: u128 = 1_000_000;
+/// The most trades or levels that are compared, and the fewest that decide.
+const ENTRIES_MAX: usize = 5_000;
+const ENTRIES_MIN: usize = 10;
+/// Two recordings of one market share at least one in this many, even if they were sampled at other times.
+const SHARED_PARTS: usize = 4;
+
+/// Rejects a file that does not name its venue, if other files have its symbol at several venues.
+pub(super) fn check_venues(sources: &[Source]) -> Result<()> {
+    let names =
+        || sources.iter().flat_map(|source| source.played_names().map(move |name| (source, name)));
+    let mut venues = BTreeMap::<String, BTreeSet<&str>>::new();
+    for (_, name) in names().filter(|(_, name)| name.venue != UNKNOWN_VENUE) {
+        venues.entry(bare(&name.symbol)).or_default().insert(&name.venue);
+    }
+    for (source, name) in names().filter(|(_, name)| name.venue == UNKNOWN_VENUE) {
+        let known = Vec::from_iter(venues.get(&bare(&name.symbol)).into_iter().flatten());
+        if let [one, other, ..] = known.as_slice() {
+            let [symbol, one, other] = [name.symbol.as_str(), one, other].map(Escaped);
+            bail!(
+                "{}: it does not name the venue of {symbol}, which can be {one} or {other}: add a column `venue`, \
+                 or put it into a folder such as `venue={one}`",
+                source.input
+            );
+        }
+    }
+    Ok(())
+}
+
+/// The index of a market among the names of a file.
+fn index_of(source: &Source, wanted: &Name) -> Option<usize> {
+    let same = source
+        .names
+        .iter()
+        .position(|name| name.venue == wanted.venue && name.symbol == wanted.symbol);
+    same.or_else(|| source.names.iter().position(|name| bare(&name.symbol) == bare(&wanted.symbol)))
+}
+
+/// Compares trades, quotes or books by the prices and sizes at the beginning of their common time.
+pub(super) fn have_other_rows(
+    sources: [&Source; 2],
+    name: &Name,
+    topic: Topic,
+    options: &Options,
+) -> bool {
+    let spans = sources.map(|source| source.span(index_of(source, name)?));
+    let [Some((one_from, one_to)), Some((other_from, other_to))] = spans else { return false };
+    if !sources
+        .iter()
+        .any(|source| source.format.is_of_unknown_origin() && !source.format.is_candles())
+    {
+        return false;
+    }
+    let common = one_from.max(other_from)..=one_to.min(other_to);
+    let [one, other] = sources.map(|source| {
+        let index = index_of(source, name);
+        let mut entries = BTreeSet::new();
+        let Ok(mut rows) = source.rows(options) else { return entries };
+        while entries.len() < ENTRIES_MAX
+            && rows.advance().unwrap_or(false)
+            && rows.row.time <= *common.end()
+        {
+            let row = &rows.row;
+            if let Event::Trade { price, quantity, .. }
+            | Event::Level { price, quantity, .. }
+            | Event::Top { prices: [price, _], quantities: [quantity, _] } = row.event
+                && Some(row.name) == index
+                && row.event.topic() == topic
+                && common.contains(&row.time)
+            {
+                entries.insert((price, quantity));
+            }
+        }
+        entries
+    });
+    let fewer = one.len().min(other.len());
+    fewer >= ENTRIES_MIN && one.intersection(&other).count() * SHARED_PARTS < fewer
+}
 
 /// Returns the times and the closes of a symbol, and the last decimal place of its prices. Damage ends the candles.
 fn closes(
     source: &Source,
-    symbol: &str,
+    name: &Name,
     options: &Options,
 ) -> Option<(impl Iterator<Item = (u64, u128)>, u128)> {
     source.format.interval()?;
-    let name = source.names.iter().position(|name| bare(&name.symbol) == bare(symbol))?;
+    let name = index_of(source, name)?;
     let mut rows = source.rows(options).ok()?;
     let all = std::iter::from_fn(move || rows.advance().ok()?.then_some(rows.row));
     let closes = all.filter_map(move |row| match row.event {
@@ -32,9 +113,9 @@ fn closes(
     Some((closes, source.surveys[name].prices.divisor))
 }
 
-pub(super) fn have_other_closes(sources: [&Source; 2], symbol: &str, options: &Options) -> bool {
+pub(super) fn have_other_closes(sources: [&Source; 2], name: &Name, options: &Options) -> bool {
     let [Some((one, one_place)), Some((other, other_place))] =
-        sources.map(|source| closes(source, symbol, options))
+        sources.map(|source| closes(source, name, options))
     else {
         return false;
     };

@@ -9,7 +9,7 @@ use cli_support::escaped::Escaped;
 use feed::update::{Detail, Listing};
 use protocol::{Amount, MINUTE_NS, Price, Quantity};
 
-use super::overlap::have_other_closes;
+use super::overlap::{check_venues, have_other_closes, have_other_rows};
 use super::scale::Scale;
 use super::source::{Scan, Source};
 use super::survey::{Span, Survey};
@@ -104,6 +104,7 @@ impl Archives {
                 Err(error) => findings.rejections.push(error),
             }
         }
+        check_venues(&sources)?;
         let mut archives = Archives { options: options.clone(), ..Archives::default() };
         sources.sort_by_key(|it| {
             (begin(it).is_none(), is_untraded(it), it.format.coarseness(), Reverse(it.count))
@@ -132,6 +133,8 @@ impl Archives {
         findings.notes.extend(
             archives.markets.iter().zip(&archives.scales).filter_map(|(it, scale)| it.note(scale)),
         );
+        findings.snapshots =
+            archives.markets.iter().map(|market| market.survey.snapshots).collect();
         Ok(archives)
     }
 
@@ -152,7 +155,7 @@ impl Archives {
                 uses.push(None);
                 continue;
             }
-            let listing = self.market(name)?;
+            let listing = self.market(name, &source.format)?;
             let (input, known) = (&source.input, &self.markets[listing].survey);
             if is_untraded(&source) && known.volumes.count + known.quantities.count > 0 {
                 findings.notes.push(format!(
@@ -172,12 +175,19 @@ impl Archives {
                 let differs = better.contradicts(survey)
                     || is_as_detailed
                         && !noted.contains(&better.track)
-                        && have_other_closes([&source, other], &name.symbol, &self.options);
+                        && (have_other_closes([&source, other], name, &self.options)
+                            || have_other_rows(
+                                [&source, other],
+                                name,
+                                better.topic,
+                                &self.options,
+                            ));
                 let other = &other.input;
                 ensure!(
                     !differs || !is_as_detailed,
                     "{input} and {other} are both read as {}, but have different prices for the same time: \
-                     begin each file's name with its symbol, add `spot` or `futures` to it, or name only one of them",
+                     begin each file's name with its symbol, add `spot` or `futures` to it, put each venue's files into a \
+                     folder such as `venue=binance`, or name only one of them",
                     Escaped(&name.symbol)
                 );
                 if !noted.contains(&better.track) {
@@ -199,7 +209,7 @@ impl Archives {
         Ok(())
     }
 
-    fn market(&mut self, name: &Name) -> Result<usize> {
+    fn market(&mut self, name: &Name, format: &Format) -> Result<usize> {
         let known = self.by_symbol.entry(bare(&name.symbol)).or_default();
         let find = |is_meant: &dyn Fn(&Name) -> bool| {
             known.iter().copied().find(|at| is_meant(&self.markets[*at].name))
@@ -208,7 +218,8 @@ impl Archives {
         let continues =
             |known: &Name| (known.venue == UNKNOWN_VENUE) != (name.venue == UNKNOWN_VENUE);
         let is_open = |own: &Name| own.venue == UNKNOWN_VENUE && own.is_market_guessed;
-        let is_guessed_at_venue = name.is_market_guessed && name.venue != UNKNOWN_VENUE;
+        // Binance's klines look the same for spot and futures. In a column, `binance` and `binance-usdm` differ.
+        let is_guessed_at_venue = name.is_market_guessed && !format.is_of_unknown_origin();
         let found = find(&|it| (&it.venue, &it.market) == (&name.venue, &name.market))
             .or_else(|| find(&|it| it.venue == name.venue && is_guessed_at_venue))
             .or_else(|| {

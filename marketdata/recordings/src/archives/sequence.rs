@@ -115,4 +115,8 @@ impl Reader for CandleSequence {
     fn notes(&self) -> Notes {
         self.reader.notes().and(&self.notes)
     }
+
+    fn rejection(&self) -> Option<String> {
+        self.reader.rejection()
+    }
 }

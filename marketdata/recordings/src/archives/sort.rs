@@ -15,7 +15,7 @@ use anyhow::{Context, Error, Result};
 use cli_support::progress::Progress;
 use protocol::Side;
 
-use crate::formats::row::{Event, Name, Reader, Row};
+use crate::formats::row::{Event, Name, Origin, Reader, Row};
 
 /// The number of rows that are sorted in memory, and of rows that are compressed together.
 const RUN_ROWS: usize = if cfg!(test) { 700 } else { 1 << 15 };
@@ -60,21 +60,25 @@ impl SortedRuns {
         let (mut row, mut run) = (Row::default(), Vec::new());
         let mut progress = Progress::new("sorting", true);
         let damage = loop {
+            let above = row.number;
             match reader.read(&mut row) {
-                Ok(true) => run.extend(record(&row, order)),
+                Ok(true) => {}
                 end => break end.err().map(|error| (row.number, error)),
             }
-            if run.len() == RUN_ROWS {
+            // The events of one row stay in one run.
+            if run.len() >= RUN_ROWS && row.number != above {
                 sorted.add(&mut run).context(FULL)?;
                 progress.count(row.number, "rows");
             }
+            run.extend(record(&row, order));
         };
         sorted.add(&mut run).context(FULL)?;
         Ok((sorted, damage))
     }
 
     fn add(&mut self, run: &mut Vec<Record>) -> Result<()> {
-        run.sort_unstable_by_key(|record| u128::from_be_bytes(record[0]));
+        // The events of one row have one key, and keep their order.
+        run.sort_by_key(|record| u128::from_be_bytes(record[0]));
         let (mut offset, mut blocks) = (self.file.metadata()?.len(), Vec::new());
         for block in run.chunks(BLOCK_ROWS) {
             let packed = zstd::bulk::compress(block.as_flattened().as_flattened(), 1)?;
@@ -106,6 +110,9 @@ const NO_TAKER: u8 = 2;
 const TOP: u8 = 3;
 const CANDLE: u8 = 4;
 const FUNDING: u8 = 5;
+const CLEAR: u8 = 6;
+const BID: u8 = 7;
+const ASK: u8 = 8;
 
 fn record(row: &Row, order: Order) -> Option<Record> {
     let (kind, [a, b, c, d, e, f]) = match row.event {
@@ -120,6 +127,10 @@ fn record(row: &Row, order: Order) -> Option<Record> {
         }
         Event::Funding { rate, interval_ns } => {
             (FUNDING, [rate.cast_unsigned().into(), interval_ns.into(), 0, 0, 0, 0])
+        }
+        Event::Clear { side: None, until: None } => (CLEAR, [0; 6]),
+        Event::Level { side, price, quantity, origin: Origin::Refresh } => {
+            (if side == Side::Buy { BID } else { ASK }, [price, quantity, 0, 0, 0, 0])
         }
         _ => return None,
     };
@@ -139,6 +150,9 @@ fn row(record: Record, order: Order) -> Row {
         TOP => Event::Top { prices: [a, b], quantities: [c, d] },
         CANDLE => Event::Candle { prices: [a, b, c, d], volume: e, bought: f, until: what as u64 },
         FUNDING => Event::Funding { rate: a as i64, interval_ns: b as u64 },
+        CLEAR => Event::Clear { side: None, until: None },
+        BID => Event::Level { side: Side::Buy, price: a, quantity: b, origin: Origin::Refresh },
+        ASK => Event::Level { side: Side::Sell, price: a, quantity: b, origin: Origin::Refresh },
         side => {
             Event::Trade { taker: Side::ALL.get(usize::from(side)).copied(), price: a, quantity: b }
         }

@@ -9,6 +9,7 @@ use cli_support::progress::Progress;
 use feed::time::SECOND_NS;
 
 use super::sequence::{CandleSequence, REPEATED};
+use super::snapshots::LevelSnapshots;
 use super::sort::{Order, SortedRuns};
 use super::survey::Survey;
 use crate::formats::Format;
@@ -24,6 +25,11 @@ const ROWS_PER_PROGRESS: u64 = 256;
 const LATE: &str = "the clock goes back a little: such rows get the time before them";
 const UTC_ASSUMED: &str =
     "times without a time zone are read as UTC; --timezone names another zone";
+const SIDES_GUESSED: &str = "the side of trades that have none is guessed, also in exports: the taker buys if \
+     the price rose, and sells if it fell";
+const CROSSED_BOOK: &str =
+    "a book is crossed: of a bid and an ask that cross, the earlier one is left out";
+const CROSSED_QUOTE: &str = "a quote is crossed or locked: such rows are left out";
 
 /// The progress of reading all files.
 pub(crate) struct Scan {
@@ -31,11 +37,18 @@ pub(crate) struct Scan {
     rows: u64,
     /// One temporary file has the rows of all files that must be sorted.
     sorted: Option<Arc<File>>,
+    /// How the last file was read. It is not repeated for each file of a folder.
+    description: Vec<String>,
 }
 
 impl Scan {
     pub(crate) fn new() -> Scan {
-        Scan { progress: Progress::new("reading", true), rows: 0, sorted: None }
+        Scan {
+            progress: Progress::new("reading", true),
+            rows: 0,
+            sorted: None,
+            description: Vec::new(),
+        }
     }
 }
 
@@ -45,7 +58,9 @@ pub(crate) struct Source {
     pub(crate) names: Vec<Name>,
     /// One survey for each name.
     pub(super) surveys: Vec<Survey>,
+    /// The number of events, and of the rows that have them.
     pub(crate) count: u64,
+    row_count: u64,
     /// The error that ends its rows early, if any.
     pub(crate) damage: Option<String>,
     sorted: Option<SortedRuns>,
@@ -66,6 +81,7 @@ impl Source {
             names: Vec::new(),
             surveys: Vec::new(),
             count: 0,
+            row_count: 0,
             damage: None,
             sorted: None,
         };
@@ -76,9 +92,13 @@ impl Source {
         source.names = rows.reader.names().to_vec();
         let notes = match rows.disorder {
             Some(order) => source.sort(order, rows.row.number, options, scan)?,
-            None => rows.notes(),
+            None => {
+                source.check_whole(&*rows.reader)?;
+                rows.notes()
+            }
         };
-        source.report(&notes, options, findings)?;
+        source.report(notes, options, findings)?;
+        source.describe(options, scan, findings);
         Ok(source)
     }
 
@@ -90,6 +110,9 @@ impl Source {
         let mut reader = reader.with_context(|| self.input.to_string())?;
         if self.format.interval().is_some() {
             reader = Box::new(CandleSequence::new(reader, self.format.is_utc_assumed()));
+        }
+        if self.format.has_row_per_level() {
+            reader = Box::new(LevelSnapshots::new(reader));
         }
         Ok(Rows {
             reader,
@@ -105,15 +128,26 @@ impl Source {
         anyhow!("{}: {} {number}: {error:#}", self.input, self.format.unit())
     }
 
+    /// Call it when `reader` has read the file.
+    fn check_whole(&self, reader: &dyn Reader) -> Result<()> {
+        match reader.rejection() {
+            Some(reason) => bail!("{}: {reason}", self.input),
+            None => Ok(()),
+        }
+    }
+
     fn survey(&mut self, rows: &mut Rows, scan: &mut Scan) {
         let of = format!("rows, now of {}", self.input);
         (self.surveys, self.count) = (Vec::new(), 0);
+        self.row_count = 0;
         self.damage = loop {
+            let above = rows.row.number;
             match rows.advance() {
                 Ok(true) => self.count += 1,
                 Ok(false) => break None,
                 Err(error) => break Some(self.at(rows.row.number, &error).to_string()),
             }
+            self.row_count += u64::from(rows.row.number != above);
             if self.surveys.len() <= rows.row.name {
                 self.surveys.resize_with(rows.row.name + 1, Survey::default);
             }
@@ -130,6 +164,12 @@ impl Source {
         self.surveys.get(name)?.total_span()
     }
 
+    /// The names that have rows and are selected.
+    pub(super) fn played_names(&self) -> impl Iterator<Item = &Name> {
+        let names = self.names.iter().zip(&self.surveys);
+        names.filter(|(_, survey)| survey.total_span().is_some()).map(|(name, _)| name)
+    }
+
     /// `number` is that of the first row that is out of order.
     fn sort(
         &mut self,
@@ -142,6 +182,7 @@ impl Source {
             self.format.open(&self.input, options).with_context(|| self.input.to_string())?;
         let sorted = SortedRuns::of(&mut *reader, order, &mut scan.sorted);
         let (sorted, damage) = sorted.with_context(|| self.input.to_string())?;
+        self.check_whole(&*reader)?;
         (self.sorted, self.names) = (Some(sorted), reader.names().to_vec());
         let mut rows = self.rows(options)?;
         self.survey(&mut rows, scan);
@@ -156,25 +197,63 @@ impl Source {
         Ok(notes.and(&reader.notes()).and(&rows.notes()))
     }
 
-    fn report(&self, notes: &Notes, options: &Options, findings: &mut Findings) -> Result<()> {
+    fn report(&self, mut notes: Notes, options: &Options, findings: &mut Findings) -> Result<()> {
         let (input, format) = (&self.input, self.format.name());
         let others = self.names.iter().filter(|it| !options.wants(&it.symbol));
         findings.symbols.extend(others.clone().map(|it| Escaped(&it.symbol).to_string()));
         let others = others.count();
         findings.files.push(match &self.damage {
-            Some(damage) if self.count == 0 => bail!("{damage}"),
-            Some(_) => format!("{input}: {format}, rows {}, then damaged", self.count),
-            None if others == 0 => format!("{input}: {format}, rows {}", self.count),
-            None => format!("{input}: {format}, rows {}, symbols left out {others}", self.count),
+            Some(damage) if self.count == 0 => match self.format.flag() {
+                Some(flag) => bail!("{damage}. If a column is misread, correct it in {flag}"),
+                None => bail!("{damage}"),
+            },
+            Some(_) => format!("{input}: {format}, rows {}, then damaged", self.row_count),
+            None if others == 0 => format!("{input}: {format}, rows {}", self.row_count),
+            None => {
+                format!("{input}: {format}, rows {}, symbols left out {others}", self.row_count)
+            }
         });
         findings.damage.extend(self.damage.clone());
+        for survey in &self.surveys {
+            survey.crossed_book.into_iter().for_each(|number| notes.add(number, CROSSED_BOOK));
+            survey.crossed_quote.into_iter().for_each(|number| notes.add(number, CROSSED_QUOTE));
+        }
         findings.notes.extend(
             notes.0.iter().map(|&(number, what)| self.at(number, &anyhow!(what)).to_string()),
         );
-        if self.format.is_utc_assumed() && !findings.notes.iter().any(|it| it == UTC_ASSUMED) {
-            findings.notes.push(UTC_ASSUMED.to_owned());
+        if let Some(objection) = self.format.objection() {
+            findings.caveats.push(format!(
+                "{input} is played as {format}, as --table states, but {objection}."
+            ));
         }
         Ok(())
+    }
+
+    /// Says how the file is read, and what is guessed.
+    fn describe(&self, options: &Options, scan: &mut Scan, findings: &mut Findings) {
+        let lacks_sides = self.surveys.iter().any(|survey| survey.lacks_sides);
+        for (applies, note) in
+            [(self.format.is_utc_assumed(), UTC_ASSUMED), (lacks_sides, SIDES_GUESSED)]
+        {
+            if applies && !findings.notes.iter().any(|known| known == note) {
+                findings.notes.push(note.to_owned());
+            }
+        }
+        let mut guesses = Vec::new();
+        if lacks_sides {
+            guesses
+                .push("the side of trades that have none, from the move of the price".to_owned());
+        }
+        if let Some(name) = self.names.iter().find(|name| name.is_market_guessed) {
+            guesses.push(format!("the market is {}", name.market));
+        }
+        let description = self.format.description(options, guesses);
+        if description != scan.description {
+            findings.files.extend_from_slice(&description);
+        } else if let Some(line) = findings.files.last_mut().filter(|_| !description.is_empty()) {
+            line.push_str(", read as above");
+        }
+        scan.description = description;
     }
 }
 

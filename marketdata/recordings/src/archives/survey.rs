@@ -65,6 +65,14 @@ pub(super) struct Survey {
     pub(super) share_min: Option<u128>,
     /// The length of the longest candle.
     pub(super) candle_ns: u64,
+    /// The number of times that the whole book is replaced, and the best prices of the last such book.
+    pub(super) snapshots: u64,
+    best_bid: u128,
+    best_ask: Option<u128>,
+    /// The numbers of the first rows that have a crossed book and a crossed quote.
+    pub(super) crossed_book: Option<u64>,
+    pub(super) crossed_quote: Option<u64>,
+    pub(super) lacks_sides: bool,
     pub(super) has_levels: bool,
     pub(super) has_orders: bool,
     /// The highest origin of any level.
@@ -73,6 +81,7 @@ pub(super) struct Survey {
 
 impl Survey {
     pub(super) fn add(&mut self, row: &Row) {
+        self.check(row);
         match row.event {
             Event::Trade { price: price @ 1.., .. } => {
                 self.check_tick(price);
@@ -133,7 +142,33 @@ impl Survey {
         }
     }
 
+    /// Finds the rows that are not played as they are.
+    fn check(&mut self, row: &Row) {
+        match row.event {
+            Event::Trade { taker: None, .. } => self.lacks_sides = true,
+            Event::Top { prices: [bid, ask], .. } if ask > 0 && bid >= ask => {
+                self.crossed_quote.get_or_insert(row.number);
+            }
+            Event::Clear { side, until } => {
+                self.snapshots += u64::from(side.is_none() && until.is_none());
+                self.best_bid = 0;
+                self.best_ask = None;
+            }
+            Event::Level { side, price: price @ 1.., quantity: 1.., origin: Origin::Refresh } => {
+                match side {
+                    Side::Buy => self.best_bid = self.best_bid.max(price),
+                    Side::Sell => self.best_ask = Some(self.best_ask.unwrap_or(price).min(price)),
+                }
+                if self.best_ask.is_some_and(|ask| self.best_bid >= ask) {
+                    self.crossed_book.get_or_insert(row.number);
+                }
+            }
+            _ => {}
+        }
+    }
+
     pub(super) fn join(&mut self, other: &Survey) {
+        self.snapshots += other.snapshots;
         for topic in Topic::ALL {
             other.span(topic).into_iter().for_each(|span| self.cover(topic, span));
         }

@@ -1,117 +1,132 @@
-//! Finds the numbered columns of a table of order books, and checks that its rows are snapshots.
+//! The levels of a table that has a whole book in each row: in numbered columns, or as lists inside cells.
 
 use std::collections::BTreeMap;
 
-use cli_support::escaped::Escaped;
+use anyhow::{Context, Result, bail, ensure};
 
-/// The maximum number of levels per side in a row.
+use super::header::Header;
+use super::layout::Column;
+use super::number::is_missing;
+use super::records::shown;
+use super::vocabulary::means;
+
+/// The maximum number of numbered levels per side.
 const LEVELS_MAX: usize = 1_000;
-const SIDES: [&str; 2] = ["bid|bids|buy|b", "ask|asks|sell|offer|a|s"];
-/// A name with only a side and a number, such as `bid1`, is a price.
-const FIELDS: [&str; 2] =
-    ["price|prices|prc|px|p|", "size|sizes|quantity|qty|amount|amt|volume|vol|sz|v|q|s"];
-/// These may stand before the number.
-const LEVEL_WORDS: [&str; 4] = ["", "level", "lvl", "l"];
 const MEANINGS: [&str; 4] = ["bid price", "bid size", "ask price", "ask size"];
-/// A snapshot may round a tiny size to 0, but not in one row of this many.
-const ROWS_PER_REMOVAL: usize = 10;
+const NOT_LEVELS: &str = "not a list of levels, such as [[100.5, 2], [100.4, 3]]";
 
-/// For each level, the positions of bid, bid size, ask and ask size. Empty if the header has no numbered levels.
-pub(super) fn levels(names: &[String]) -> Result<Vec<[usize; 4]>, String> {
-    let mut found = BTreeMap::<usize, [Option<usize>; 4]>::new();
-    // A prefix may name the venue, as in `spot_bid_px_0`. Beside plain names it marks derived values.
-    let has_plain_names = names.iter().any(|name| parse(name).is_some());
-    for (position, name) in names.iter().enumerate() {
-        let bare = if has_plain_names { name } else { without_prefix(name) };
-        let Some((number, meaning)) = parse(bare) else { continue };
-        if let Some(other) = found.entry(number).or_default()[meaning].replace(position) {
+/// By the number of each level, the positions of bid, bid size, ask and ask size.
+pub(super) type Levels = BTreeMap<usize, [usize; 4]>;
+
+/// Empty if the header has no numbered levels.
+pub(super) fn numbered_levels(header: &Header) -> Result<Levels, String> {
+    let mut roles = Vec::from_iter(header.roles());
+    roles.sort_by_key(|(.., rank)| rank.rule);
+    // Each position is kept with the rule that its name fits.
+    let mut found = BTreeMap::<usize, [Option<(usize, usize)>; 4]>::new();
+    for (position, role, rank) in roles {
+        let field = Column::QUOTE.iter().position(|column| *column == role.column);
+        let (Some(number), Some(field)) = (role.level, field) else { continue };
+        let fields = found.entry(number).or_default();
+        let (other, rule) = *fields[field].get_or_insert((position, rank.rule));
+        if other != position && rule == rank.rule {
             return Err(format!(
-                "the columns `{}` and `{}` are both the {} of level {number}: keep one",
-                Escaped(&names[other]),
-                Escaped(name),
-                MEANINGS[meaning]
+                "the columns `{}` and `{}` are both the {} of level {number}",
+                shown(header.written[other].as_bytes()),
+                shown(header.written[position].as_bytes()),
+                MEANINGS[field]
             ));
         }
     }
-    let Some((&first @ 0..=1, best)) = found.first_key_value() else { return Ok(Vec::new()) };
+    let Some((&first @ 0..=1, best)) = found.first_key_value() else { return Ok(Levels::new()) };
     if let Some(missing) = best.iter().position(Option::is_none).filter(|_| found.len() > 1) {
-        return Err(format!(
-            "the header has numbered levels, but no {} for level {first}: a book needs columns such as bid_price_1, \
-             bid_size_1, ask_price_1 and ask_size_1",
-            MEANINGS[missing]
-        ));
+        let missing = MEANINGS[missing];
+        return Err(format!("the header has numbered levels, but no {missing} for level {first}"));
     }
     let level = |number| {
         let [bid, bids, ask, asks] = *found.get(&number)?;
-        Some([bid?, bids?, ask?, asks?])
+        Some((number, [bid?, bids?, ask?, asks?].map(|(position, _)| position)))
     };
     Ok((first..first + LEVELS_MAX).map_while(level).collect())
 }
 
-fn without_prefix(name: &str) -> &str {
-    let lower = name.to_ascii_lowercase();
-    lower.find("bid").or(lower.find("ask")).map_or("", |start| &name[start..])
+pub(super) fn is_list(cell: &[u8]) -> bool {
+    cell.starts_with(b"[")
 }
 
-/// Returns the level and the index into [`MEANINGS`] of `bid_price_1`, `asks[0].amount`, `L2-BidSize` or `bv3`.
-fn parse(name: &str) -> Option<(usize, usize)> {
-    let plain =
-        String::from_iter(name.chars().filter(char::is_ascii_alphanumeric)).to_ascii_lowercase();
-    let (before, rest) = plain.split_at(plain.find(|letter: char| letter.is_ascii_digit())?);
-    let after = rest.trim_start_matches(|letter: char| letter.is_ascii_digit());
-    let number = rest[..rest.len() - after.len()].parse().ok()?;
-    let before = before.strip_prefix("best").unwrap_or(before);
-    let mut words = LEVEL_WORDS
-        .iter()
-        .filter_map(|word| Some(format!("{}{after}", before.strip_suffix(word)?)));
-    Some((number, words.find_map(|words| meaning(&words))?))
-}
-
-/// A side and a field, in either order.
-fn meaning(words: &str) -> Option<usize> {
-    let has_meaning = |meaning: &usize| {
-        let sides = SIDES[meaning / 2].split('|');
-        let mut rests =
-            sides.flat_map(|side| [words.strip_prefix(side), words.strip_suffix(side)]).flatten();
-        rests.any(|rest| FIELDS[meaning % 2].split('|').any(|field| field == rest))
-    };
-    (0..MEANINGS.len()).find(has_meaning)
-}
-
-/// Counts the rows of a sample that no snapshot has.
+/// Reads lists of levels as JSON or Python writes them. It remembers the keys of levels that are objects.
 #[derive(Default)]
-pub(super) struct RowCheck {
-    rows: usize,
-    with_removals: usize,
-    crossed: usize,
+pub(super) struct ListReader {
+    price_key: Option<Vec<u8>>,
+    size_key: Option<Vec<u8>>,
 }
 
-impl RowCheck {
-    /// Takes bid, bid size, ask and ask size of each level. A missing price is 0.
-    pub(super) fn add(&mut self, levels: &[[u128; 4]]) {
-        let is_removal =
-            |&[bid, bids, ask, asks]: &[u128; 4]| bid > 0 && bids == 0 || ask > 0 && asks == 0;
-        let best_bid = levels.iter().map(|level| level[0]).max();
-        let best_ask = levels.iter().map(|level| level[2]).filter(|price| *price > 0).min();
-        self.rows += 1;
-        self.with_removals += usize::from(levels.iter().any(is_removal));
-        self.crossed += usize::from(best_ask.is_some() && best_bid >= best_ask);
+impl ListReader {
+    /// Returns the price and the size of each level. `sizes` is empty unless they are in a list of their own.
+    pub(super) fn levels<'a>(
+        &mut self,
+        cell: &'a [u8],
+        sizes: &'a [u8],
+    ) -> Result<Vec<[&'a [u8]; 2]>> {
+        if is_missing(cell) {
+            return Ok(Vec::new());
+        }
+        let levels = items(cell)?;
+        if sizes.is_empty() {
+            return levels.into_iter().map(|level| self.level(level)).collect();
+        }
+        let sizes = items(sizes)?;
+        ensure!(levels.len() == sizes.len(), "{} prices have {} sizes", levels.len(), sizes.len());
+        Ok(levels.into_iter().zip(sizes).map(|(price, size)| [price, size]).collect())
     }
 
-    pub(super) fn problem(&self) -> Option<String> {
-        let RowCheck { rows, with_removals, crossed } = *self;
-        if with_removals > rows / ROWS_PER_REMOVAL {
-            return Some(format!(
-                "{with_removals} of its first {rows} rows have a price with the size 0, so they seem to be changes of a \
-                 book, and not snapshots. No book can be built from them: save snapshots, as of Binance's stream \
-                 depth20, or use `outcry feed record`. If they are snapshots, leave those prices empty"
-            ));
+    fn level<'a>(&mut self, level: &'a [u8]) -> Result<[&'a [u8]; 2]> {
+        let fields = items(level)?;
+        if !level.starts_with(b"{") {
+            // Some venues add a time or the number of orders.
+            return fields.first_chunk().copied().context(NOT_LEVELS);
         }
-        (crossed > rows / 2).then(|| {
-            format!(
-                "{crossed} of its first {rows} rows have a bid at or above an ask: check that the names of bids and \
-                 asks, or of prices and sizes, are not swapped"
-            )
-        })
+        let price = value(&fields, Column::Price, &mut self.price_key);
+        let size = value(&fields, Column::Quantity, &mut self.size_key);
+        Ok([price.context("a level has no price")?, size.context("a level has no size")?])
     }
+}
+
+fn value<'a>(fields: &[&'a [u8]], column: Column, known: &mut Option<Vec<u8>>) -> Option<&'a [u8]> {
+    fields.iter().find_map(|field| {
+        let mut parts = field.splitn(2, |byte| *byte == b':').map(unquoted);
+        let key = parts.next()?;
+        if known.is_none() && means(&String::from_utf8_lossy(key), column) {
+            *known = Some(key.to_vec());
+        }
+        parts.next().filter(|_| known.as_deref() == Some(key))
+    })
+}
+
+/// The items between a pair of brackets.
+fn items(list: &[u8]) -> Result<Vec<&[u8]>> {
+    let [b'[' | b'(' | b'{', inner @ .., b']' | b')' | b'}'] = list else {
+        bail!(NOT_LEVELS);
+    };
+    if inner.trim_ascii().is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut depth = 0;
+    let is_separator = |byte: &u8| {
+        match byte {
+            b'[' | b'(' | b'{' => depth += 1,
+            b']' | b')' | b'}' => depth -= 1,
+            _ => {}
+        }
+        depth == 0 && *byte == b','
+    };
+    Ok(inner.split(is_separator).map(unquoted).collect())
+}
+
+fn unquoted(text: &[u8]) -> &[u8] {
+    let mut text = text.trim_ascii();
+    while let [b'"' | b'\'', rest @ ..] | [rest @ .., b'"' | b'\''] = text {
+        text = rest;
+    }
+    text
 }

@@ -1,150 +1,277 @@
-//! The mapping from a table's columns to their meanings. It is found by the names in the header, or by the
-//! contents of the first row if there is no header. All kinds of table files share it.
+//! One reading of a table: its kind, and the position of each column that this kind needs.
 
-use super::book_table;
+use std::collections::BTreeSet;
+
+use super::book_table::{self, Levels, is_list};
 use super::header::Header;
-use super::layout::{self, Column, Layout, Publisher, SIGNATURES, Signature};
-use super::number::{flag, is_number, is_zero, price, rate};
-use crate::date::{self, DateOrder, WrittenTime};
+use super::layout::{Column, Layout, Publisher};
+use super::records::{shown, time_in};
+use super::vocabulary::means;
+use crate::date::WrittenTime;
+
+/// A table of Binance's public data. Its rules apply only to a table with its own names.
+struct BinanceTable {
+    layout: Layout,
+    time: &'static str,
+    /// The column by which its rows are ordered.
+    id: Option<&'static str>,
+    others: &'static [&'static str],
+}
+
+const BINANCE_TABLES: [BinanceTable; 6] = [
+    BinanceTable {
+        layout: Layout::AggregateTrades,
+        time: "transact_time|timestamp|time",
+        id: Some("agg_trade_id|aggregate_trade_id"),
+        others: &["quantity|qty", "is_buyer_maker|was_the_buyer_the_maker"],
+    },
+    BinanceTable {
+        layout: Layout::Trades,
+        time: "time|timestamp",
+        id: Some("id|trade_id"),
+        others: &["quantity|qty", "is_buyer_maker|buyer_maker"],
+    },
+    BinanceTable {
+        layout: Layout::Candles,
+        time: "open_time|timestamp",
+        id: None,
+        others: &[
+            "open",
+            "volume",
+            "close_time",
+            "taker_buy_volume|taker_buy_base_asset_volume|taker_buy_base_volume|taker_buy_base",
+        ],
+    },
+    BinanceTable {
+        layout: Layout::Quotes,
+        time: "transaction_time",
+        id: Some("update_id"),
+        others: &["best_bid_price", "best_bid_qty"],
+    },
+    BinanceTable { layout: Layout::Bands, time: "timestamp", id: None, others: &[] },
+    BinanceTable {
+        layout: Layout::FundingRates,
+        time: "calc_time",
+        id: None,
+        others: &["funding_interval_hours", "last_funding_rate"],
+    },
+];
 
 #[derive(Clone)]
 pub(super) struct Columns {
     pub(super) publisher: Publisher,
     pub(super) layout: Layout,
     pub(super) has_header: bool,
-    /// It has the column of Binance's trades that futures lack.
-    pub(super) has_best_match: bool,
     /// The symbol that a further header row gives to these columns.
     pub(super) symbol: Option<String>,
-    /// For each level of a snapshot, the positions of bid, bid size, ask and ask size.
-    pub(super) levels: Vec<[usize; 4]>,
+    /// The venue in the first rows of candles, which may go on at another venue.
+    pub(super) venue: Option<String>,
+    pub(super) levels: Levels,
+    /// The value of the side that means a bid or a buying taker, if the usual words do not apply.
+    pub(super) buy: Option<Vec<u8>>,
     /// The name of each column, for messages.
     pub(super) names: Vec<String>,
+    /// The index of the `--table` that states this reading.
+    pub(super) statement: Option<usize>,
+    /// The columns that the user has said to ignore.
+    pub(super) dismissed: Vec<usize>,
+    /// The columns without a role that may divide the rows into markets.
+    pub(super) labels: Vec<usize>,
+    /// What neither the names nor the user have said.
+    pub(super) guesses: Vec<String>,
+    /// The evidence against a reading that the user has stated.
+    pub(super) objection: Option<String>,
     positions: [Option<usize>; Column::COUNT],
 }
 
-/// A header that has most columns of a known table.
-pub(super) struct Incomplete {
-    pub(super) message: String,
-}
-
 impl Columns {
+    /// Finds as many columns of a layout as the header has. `row` is the first row; it is empty if there is none.
+    pub(super) fn find(layout: Layout, header: &Header, row: &[&[u8]]) -> Columns {
+        let mut columns = Columns {
+            publisher: publisher(header),
+            layout,
+            has_header: header.is_in_file,
+            symbol: None,
+            venue: None,
+            levels: Levels::new(),
+            buy: None,
+            names: header.written.clone(),
+            statement: None,
+            dismissed: Vec::new(),
+            labels: Vec::new(),
+            guesses: Vec::new(),
+            objection: None,
+            positions: [None; Column::COUNT],
+        };
+        columns.find_values(header, row);
+        columns.find_market(header, row);
+        if layout == Layout::Candles && !header.is_stated(Column::Volume) {
+            columns.find_volume(header, row);
+        }
+        columns.recognize_binance(header);
+        if !columns.has(Column::Time) || header.is_stated(Column::Time) {
+            columns.find_time(header, row);
+        }
+        columns
+    }
+
     pub(super) fn position(&self, column: Column) -> Option<usize> {
         self.positions[column as usize]
+    }
+
+    pub(super) fn has(&self, column: Column) -> bool {
+        self.position(column).is_some()
     }
 
     pub(super) fn set(&mut self, column: Column, position: Option<usize>) {
         self.positions[column as usize] = position;
     }
 
-    /// The positions of all columns that are read.
+    /// The positions of all columns that have a role.
     pub(super) fn used(&self) -> impl Iterator<Item = usize> {
-        self.positions.iter().flatten().chain(self.levels.iter().flatten()).copied()
+        self.positions.iter().flatten().chain(self.levels.values().flatten()).copied()
     }
 
-    fn new(signature: &Signature, names: Vec<String>, has_header: bool) -> Columns {
-        Columns {
-            publisher: signature.publisher,
-            layout: signature.layout,
-            has_header,
-            has_best_match: false,
-            symbol: None,
-            levels: Vec::new(),
-            names,
-            positions: [None; Column::COUNT],
-        }
+    pub(super) fn unused(&self) -> Vec<usize> {
+        let used = BTreeSet::from_iter(self.used());
+        (0..self.names.len()).filter(|position| !used.contains(position)).collect()
     }
 
-    /// `row` is the first row; it is empty if there is none. Returns `None` if the header is not one of market
-    /// data that tables hold.
-    pub(super) fn of_header(header: &Header, row: &[&[u8]]) -> Option<Result<Columns, Incomplete>> {
-        if let Some(first) = header.first_numbered() {
-            return Columns::of_row_from(row, first).map(Ok);
-        }
-        // Tables of orders and of changes to a book also have times, prices and quantities.
-        let is_other = header.has("order_id|update_type|is_snapshot");
-        let is_meant = |signature: &&&Signature| match (signature.publisher, signature.layout) {
-            (Publisher::Unknown, Layout::Trades) => !is_other && !header.has("open|high|low"),
-            // Candles that lack a column are not funding rates.
-            (Publisher::Unknown, Layout::FundingRates) => !header.has("open|high|low|close"),
-            _ => true,
+    /// The columns without a role, of which the user has said nothing.
+    pub(super) fn unexplained(&self) -> Vec<usize> {
+        self.unused().into_iter().filter(|position| !self.dismissed.contains(position)).collect()
+    }
+
+    /// Tables of orders also have times, prices and quantities.
+    pub(super) fn has_order_ids(&self) -> bool {
+        self.names.iter().any(|name| means(name, Column::OrderId))
+    }
+
+    /// The required columns that were not found.
+    pub(super) fn missing(&self) -> Vec<Column> {
+        let time = if self.has(Column::CloseTime) { Column::CloseTime } else { Column::Time };
+        let required = [&[time], self.layout.required()].concat();
+        required.into_iter().filter(|column| !self.has(*column)).collect()
+    }
+
+    /// The name of a column, or `#` and its number if the name does not identify it on a command line.
+    pub(super) fn reference(&self, position: usize) -> String {
+        let is_usable = |name: &&String| {
+            self.has_header
+                && !name.is_empty()
+                && !name.contains([',', '\'', '#', '\u{fffd}'])
+                && shown(name.trim().as_bytes()) == **name
+                && self.names.iter().position(|other| other == *name) == Some(position)
         };
-        let mut signatures = SIGNATURES.iter().filter(is_meant);
-        let found = signatures.find_map(|signature| Columns::of_signature(signature, header, row));
-        found.map(Ok).or_else(|| incomplete(header, row).filter(|_| !is_other).map(Err))
+        let name = self.names.get(position).filter(is_usable);
+        name.cloned().unwrap_or_else(|| format!("#{}", position + 1))
     }
 
-    fn of_signature(signature: &Signature, header: &Header, row: &[&[u8]]) -> Option<Columns> {
-        let mut columns = Columns::new(signature, Vec::new(), true);
-        for (column, names) in signature.optional {
-            columns.set(*column, header.find(names));
+    fn find_values(&mut self, header: &Header, row: &[&[u8]]) {
+        let needs_lists = self.layout == Layout::NestedBooks;
+        let has_form = |position: &usize| match row.get(*position) {
+            Some(cell) if !cell.is_empty() => is_list(cell) == needs_lists,
+            _ => !needs_lists,
+        };
+        for &column in self.layout.required().iter().chain(self.layout.optional()) {
+            // A table may have lists of levels beside its best prices.
+            let is_quote = Column::QUOTE.contains(&column);
+            self.set(column, header.find_all(column).find(|at| !is_quote || has_form(at)));
         }
-        for &(column, names) in signature.required {
-            match (column, signature.publisher) {
-                (Column::Time, Publisher::Unknown) => {}
-                _ => columns.set(column, Some(header.find(names)?)),
+        if self.layout == Layout::BookSnapshots {
+            self.find_levels(header);
+        }
+        // The rows of Databento's books also have its trades.
+        if self.has(Column::Action) {
+            for column in [Column::Side, Column::Price, Column::Quantity] {
+                self.set(column, header.find(column));
             }
         }
-        if signature.layout == Layout::BookSnapshots {
-            columns.find_levels(header)?;
+        if self.has(Column::IsBuyerMaker) {
+            let is_stated = header.is_stated(Column::Side);
+            self.set(if is_stated { Column::IsBuyerMaker } else { Column::Side }, None);
         }
-        if signature.publisher == Publisher::Unknown {
-            columns.find_time(header, row)?;
-            columns.publisher = publisher(header);
-        }
-        columns.names = header.written.clone();
-        columns.has_best_match =
-            header.written.iter().any(|it| it.to_lowercase().ends_with("match"));
-        let is_filled = |at: &usize| row.get(*at).is_none_or(|cell| !cell.is_empty());
-        if columns.publisher != Publisher::Tardis {
-            let names = signature.optional.iter().find(|it| it.0 == Column::Symbol);
-            columns.set(Column::Symbol, names.and_then(|it| header.find_all(it.1).find(is_filled)));
-            columns.set(Column::Exchange, None);
-        }
-        if signature.layout == Layout::Candles {
-            columns.find_volume(header, row);
-        }
-        Some(columns)
     }
 
     /// A table with one level has quotes.
-    fn find_levels(&mut self, header: &Header) -> Option<()> {
-        let levels = book_table::levels(&header.written).ok()?;
-        for (column, position) in [Column::Bid, Column::BidSize, Column::Ask, Column::AskSize]
-            .into_iter()
-            .zip(*levels.first()?)
-        {
-            self.set(column, Some(position));
+    fn find_levels(&mut self, header: &Header) {
+        let levels = book_table::numbered_levels(header).unwrap_or_default();
+        let best = levels.values().next();
+        for (field, column) in Column::QUOTE.into_iter().enumerate() {
+            self.set(column, best.map(|positions| positions[field]));
         }
         if levels.len() == 1 {
             self.layout = Layout::Quotes;
         } else {
             self.levels = levels;
         }
-        Some(())
+    }
+
+    fn find_market(&mut self, header: &Header, row: &[&[u8]]) {
+        let is_filled = |position: &usize| row.get(*position).is_none_or(|cell| !cell.is_empty());
+        self.set(Column::Symbol, header.find_all(Column::Symbol).find(is_filled));
+        self.set(Column::Market, header.find(Column::Market));
+        // A long series of candles may go on at another venue. `divisions` rejects venues that overlap in time.
+        if self.layout != Layout::Candles || header.is_stated(Column::Venue) {
+            self.set(Column::Venue, header.find(Column::Venue));
+        }
+    }
+
+    fn recognize_binance(&mut self, header: &Header) {
+        let fits = |table: &&BinanceTable| {
+            let mut names = table.others.iter().chain([&table.time]).chain(&table.id);
+            table.layout.kind() == self.layout.kind()
+                && names.all(|names| header.named(names).is_some())
+        };
+        let Some(table) = BINANCE_TABLES.iter().find(fits) else { return };
+        self.publisher = Publisher::Binance;
+        self.layout = table.layout;
+        self.set(Column::Time, header.named(table.time));
+        self.set(Column::Id, table.id.and_then(|names| header.named(names)));
     }
 
     /// Of several columns with a time, one that needs no time zone is preferred.
-    fn find_time(&mut self, header: &Header, row: &[&[u8]]) -> Option<()> {
-        let parsed = |at: usize| Some((at, time_in(row.get(at)?)?));
-        let named = || header.find_all(layout::TIME);
-        let rank = |(_, time): &(usize, WrittenTime)| match time {
-            WrittenTime::Utc(_) => 0,
-            WrittenTime::Local(_) => 1,
-            WrittenTime::Day(_) => 2,
+    fn find_time(&mut self, header: &Header, row: &[&[u8]]) {
+        let time_at = |position: usize| time_in(row.get(position)?);
+        let best = |column| {
+            let ranked = header.find_all(column).filter_map(|position| match time_at(position)? {
+                WrittenTime::Utc(_) => Some((0, position)),
+                WrittenTime::Local(_) => Some((1, position)),
+                WrittenTime::Day(_) => Some((2, position)),
+            });
+            ranked.min_by_key(|(rank, _)| *rank).map(|(_, position)| position)
         };
-        let found = named().filter_map(parsed).min_by_key(rank).or_else(|| {
-            let others =
-                index_columns(header, row.len()).filter(|at| !self.used().any(|it| it == *at));
-            others.filter_map(parsed).next()
-        });
-        if let Some((at, WrittenTime::Day(_))) = found {
-            let is_time =
-                |it: &usize| *it != at && row.get(*it).is_some_and(|it| is_time_of_day(it));
-            self.set(Column::TimeOfDay, header.find_all("time|time_utc|hour|minute").find(is_time));
+        let mut named = best(Column::Time);
+        // The quote in a ticker is that at the end of its 24 hours.
+        let is_open_time = named.is_some() && named == header.named("open_time");
+        if is_open_time && self.layout != Layout::Candles && !header.is_stated(Column::Time) {
+            named = best(Column::CloseTime).or(named);
         }
-        self.set(Column::Time, found.map(|it| it.0).or_else(|| named().next()));
-        self.position(Column::Time).or(self.position(Column::CloseTime)).map(drop)
+        let is_day = matches!(named.and_then(time_at), Some(WrittenTime::Day(_)));
+        let is_clock = |position: &usize| {
+            Some(*position) != named && row.get(*position).is_some_and(|cell| is_time_of_day(cell))
+        };
+        if is_day {
+            self.set(Column::TimeOfDay, header.find_all(Column::TimeOfDay).find(is_clock));
+        }
+        let other = best(Column::OtherTime);
+        // A large id looks like a Unix time.
+        let taken = Vec::from_iter(self.used().chain(header.find_all(Column::Id)));
+        let unnamed = index_columns(header, row.len())
+            .find(|position| !taken.contains(position) && time_at(*position).is_some());
+        let found = if header.is_stated(Column::Time) {
+            named
+        } else if self.layout == Layout::Candles {
+            named.or(unnamed).or(other.filter(|_| !self.has(Column::CloseTime)))
+        } else if is_day && !self.has(Column::TimeOfDay) {
+            other.or(named)
+        } else {
+            named.or(unnamed).or(other)
+        };
+        if let Some(position) = found.filter(|_| found != named && found != other) {
+            self.guesses.push(format!("`{}` is the time, by its values", self.reference(position)));
+        }
+        self.set(Column::Time, found.or_else(|| header.find(Column::Time)));
     }
 
     fn find_volume(&mut self, header: &Header, row: &[&[u8]]) {
@@ -152,41 +279,24 @@ impl Columns {
         let symbol = String::from_utf8_lossy(cell(self.position(Column::Symbol))).to_lowercase();
         // As in `Volume BTC` beside `Volume USDT`.
         let in_base = header.beginning_with("volume").min_by_key(|it| !symbol.starts_with(it.1));
-        let volume = self.position(Column::Volume).or(in_base.map(|it| it.0));
+        let named = self.position(Column::Volume);
+        let volume = named.or(in_base.map(|(position, _)| position));
         // MetaTrader has no volume for currencies, only the number of ticks.
-        let ticks =
-            header.find("tickvol|tick_volume").filter(|_| matches!(cell(volume), b"" | b"0"));
-        self.set(Column::Volume, ticks.or(volume));
-    }
-
-    /// Maps a table without a header by the positions of times, flags and numbers.
-    pub(super) fn of_row(row: &[&[u8]]) -> Option<Columns> {
-        Columns::of_row_from(row, 0)
-    }
-
-    fn of_row_from(row: &[&[u8]], first: usize) -> Option<Columns> {
-        let cells = row.get(first..)?;
-        let (signature, required, optional) = published_row(cells)
-            .map(|(signature, required)| (signature, required, Vec::new()))
-            .or_else(|| plain_row(cells))?;
-        let mut columns = Columns::new(signature, vec![String::new(); row.len()], false);
-        for (&(column, names), &at) in signature.required.iter().zip(&required) {
-            columns.set(column, Some(first + at));
-            columns.names[first + at] = names.split('|').next().unwrap_or_default().to_owned();
+        let ticks = header.find(Column::TickVolume).filter(|_| matches!(cell(volume), b"" | b"0"));
+        let found = ticks.or(volume);
+        if let Some(position) = found.filter(|_| found != named) {
+            let name = self.reference(position);
+            self.guesses.push(format!("`{name}` is the volume in the base asset"));
         }
-        for (column, name, at) in optional.into_iter().filter(|it| it.2 < cells.len()) {
-            columns.set(column, Some(first + at));
-            columns.names[first + at] = name.to_owned();
-        }
-        columns.has_best_match = required.last().is_some_and(|last| last + 1 < cells.len());
-        Some(columns)
+        self.set(Column::Volume, found);
     }
 }
 
 fn publisher(header: &Header) -> Publisher {
-    if ["local_timestamp", "exchange", "symbol"].iter().all(|name| header.has(name)) {
+    let has = |names: &str| header.named(names).is_some();
+    if has("local_timestamp") && has("exchange") && has("symbol") {
         Publisher::Tardis
-    } else if header.has("ts_event") && header.has("rtype|publisher_id") {
+    } else if has("ts_event") && has("rtype|publisher_id") {
         Publisher::Databento
     } else {
         Publisher::Unknown
@@ -201,123 +311,6 @@ fn index_columns(header: &Header, width: usize) -> impl Iterator<Item = usize> {
     (0..width).filter(move |at| header.written.get(*at).is_none_or(is_index)).chain([0, 1])
 }
 
-/// Names the columns that a header lacks to be that of the table which it resembles most.
-fn incomplete(header: &Header, row: &[&[u8]]) -> Option<Incomplete> {
-    match book_table::levels(&header.written) {
-        Ok(levels) if levels.is_empty() => {}
-        Ok(_) => {
-            let message =
-                "the header has the levels of a book, but no column `time` or `timestamp`: add one"
-                    .to_owned();
-            return Some(Incomplete { message });
-        }
-        Err(message) => return Some(Incomplete { message }),
-    }
-    let has_time =
-        Columns::new(&layout::CANDLES, Vec::new(), true).find_time(header, row).is_some();
-    let is_there =
-        |it: &&(Column, &str)| if it.0 == Column::Time { has_time } else { header.has(it.1) };
-    let found = |signature: &Signature| signature.required.iter().filter(is_there).count();
-    let signatures = [&layout::QUOTES, &layout::CANDLES, &layout::TRADES];
-    let possible = signatures
-        .into_iter()
-        .filter(|it| it.layout != Layout::Trades || !header.has("open|high|low|close"));
-    let nearest = possible.max_by_key(|it| found(it)).filter(|it| found(it) >= 2)?;
-    let name = |it: &(Column, &'static str)| it.1.split('|').next().unwrap_or_default();
-    let missing: Vec<&str> = nearest.required.iter().filter(|it| !is_there(it)).map(name).collect();
-    let all: Vec<&str> = nearest.required.iter().map(name).collect();
-    let message = format!(
-        "the header has no column `{}`: {} need {}",
-        missing.join("`, `"),
-        layout::title(Publisher::Unknown, nearest.layout),
-        all.join(", ")
-    );
-    (!missing.is_empty()).then_some(Incomplete { message })
-}
-
-pub(super) fn time_in(cell: &[u8]) -> Option<WrittenTime> {
-    date::parse(cell, DateOrder::DayFirst).or_else(|| date::parse(cell, DateOrder::MonthFirst))
-}
-
 fn is_time_of_day(cell: &[u8]) -> bool {
     !cell.is_empty() && time_in(&[b"2000-01-01 ", cell].concat()).is_some()
-}
-
-fn is_one_of(cells: &[&[u8]], at: usize, words: &[&str]) -> bool {
-    cells
-        .get(at)
-        .is_some_and(|it| words.iter().any(|word| it.eq_ignore_ascii_case(word.as_bytes())))
-}
-
-/// The rows of Tardis and Binance. Returns the positions of the signature's required columns.
-fn published_row(cells: &[&[u8]]) -> Option<(&'static Signature, Vec<usize>)> {
-    let is_time =
-        |at: usize| cells.get(at).is_some_and(|it| it.len() >= 13 && time_in(it).is_some());
-    let is_flag = |at: usize| cells.get(at).is_some_and(|it| it.len() > 1 && flag(it).is_ok());
-    let is_numeric = cells.first()?.first()?.is_ascii_digit();
-    let is_bid_band = cells.get(1)?.starts_with(b"-");
-    Some(match (cells.len(), is_numeric) {
-        (8, false) if is_time(3) && is_one_of(cells, 5, &["bid", "ask"]) => {
-            (&layout::TARDIS_BOOK, vec![3, 0, 1, 5, 6, 7, 4])
-        }
-        (8, false) if is_time(3) && is_one_of(cells, 5, &["buy", "sell"]) => {
-            (&layout::TARDIS_TRADES, vec![3, 0, 1, 5, 6, 7, 4])
-        }
-        (6 | 7, true) if is_flag(5) => (&layout::BINANCE_TRADES, vec![4, 0, 1, 2, 5]),
-        (7 | 8, true) if is_flag(6) => (&layout::BINANCE_AGG_TRADES, vec![5, 0, 1, 2, 6]),
-        (11..=12, true) if is_time(0) && is_time(6) => {
-            (&layout::BINANCE_KLINES, vec![0, 1, 2, 3, 4, 5, 6, 9])
-        }
-        (7, true) if is_time(5) && is_time(6) => {
-            (&layout::BINANCE_BOOK_TICKER, vec![5, 0, 1, 2, 3, 4])
-        }
-        (3, true) if is_time(0) && is_funding(cells) => {
-            (&layout::BINANCE_FUNDING_RATES, vec![0, 1, 2])
-        }
-        (4, true) if is_time(0) && is_bid_band => (&layout::BINANCE_BOOK_DEPTH, vec![0, 1, 2, 3]),
-        _ => return None,
-    })
-}
-
-/// Trades also have three columns, but not a price that is a funding interval with such a small quantity.
-fn is_funding(cells: &[&[u8]]) -> bool {
-    let is_small = |rate: i64| rate.abs() < 1_000_000;
-    is_one_of(cells, 1, &["1", "2", "4", "8"]) && rate(cells[2], false).is_ok_and(is_small)
-}
-
-/// An optional column with its name and position.
-type Placed = (Column, &'static str, usize);
-
-/// Rows that begin with their time: trades of Kraken and freqtrade, and candles in the order OHLCV.
-fn plain_row(cells: &[&[u8]]) -> Option<(&'static Signature, Vec<usize>, Vec<Placed>)> {
-    let time = time_in(cells.first()?)?;
-    let are_numbers =
-        |from: usize| cells.get(from..from + 2).is_some_and(|it| it.iter().all(|it| is_number(it)));
-    let side = vec![(Column::Side, "side", 3)];
-    if matches!(time, WrittenTime::Utc(_)) {
-        if is_one_of(cells, 3, &["buy", "sell"]) && are_numbers(4) {
-            return Some((&layout::TRADES, vec![0, 4, 5], side));
-        }
-        if are_numbers(1) && (cells.len() == 3 || is_one_of(cells, 3, &["b", "s", "buy", "sell"])) {
-            return Some((&layout::TRADES, vec![0, 1, 2], side));
-        }
-    }
-    // freqtrade stores a funding rate as the open of a candle that has no other prices.
-    if cells.len() == 6
-        && cells[2..].iter().all(|cell| is_zero(cell))
-        && rate(cells[1], false).is_ok_and(|rate| rate != 0)
-    {
-        return Some((&layout::FUNDING_RATES, vec![0, 1], Vec::new()));
-    }
-    let has_time_of_day = matches!(time, WrittenTime::Day(_)) && cells.get(1)?.contains(&b':');
-    let at = 1 + usize::from(has_time_of_day);
-    let [open, high, low, close] = cells.get(at..)?.first_chunk()?.map(|it| price(it, None).ok());
-    // Kraken's API has the mean price, the volume and the number of trades there.
-    let mean =
-        cells.get(at + 4).filter(|_| cells.len() == at + 7).and_then(|it| price(it, None).ok());
-    let has_mean = (low..=high).contains(&mean) && cells.last()?.iter().all(u8::is_ascii_digit);
-    let mut optional = vec![(Column::Volume, "volume", at + 4 + usize::from(has_mean))];
-    optional.extend(has_time_of_day.then_some((Column::TimeOfDay, "time of day", 1)));
-    let is_candle = low? <= open?.min(close?) && high? >= open?.max(close?);
-    is_candle.then(|| (&layout::CANDLES, vec![0, at, at + 1, at + 2, at + 3], optional))
 }

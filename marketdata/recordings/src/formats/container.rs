@@ -1,16 +1,20 @@
 //! The kinds of files that hold a table, and their detection.
 
+use std::io::Cursor;
+
 use anyhow::Result;
 use csv::ByteRecord;
 
-use super::columns::{Columns, Incomplete};
+use super::columns::Columns;
 use super::delimited::{self, CsvRecords, Dialect};
 use super::feather::{self, FeatherRecords};
 use super::header::Header;
+use super::headerless::assumed_header;
 use super::json;
 use super::json::JsonRecords;
 use super::layout::Layout;
 use super::parquet_file::{self, ParquetRecords};
+use super::proposal::{Detection, Proposal, Statements, advice, propose};
 use super::records::{Records, bare};
 use crate::input::{HEAD_BYTES, Input};
 
@@ -25,87 +29,117 @@ pub(super) enum Container {
     Feather,
 }
 
-/// What a file holds.
-pub(super) enum Detection {
-    /// One table for each symbol that has columns of its own.
-    Tables(Container, Vec<Columns>),
-    /// A table that cannot be played, and why.
-    Rejected(String),
-    Unknown,
-}
-
 impl Container {
     /// `head` is the beginning of the file.
-    pub(super) fn detect(input: &Input, head: &[u8]) -> Result<Detection> {
+    pub(super) fn detect(
+        input: &Input,
+        head: &[u8],
+        statements: &Statements,
+    ) -> Result<Detection<Container>> {
         if head.starts_with(parquet_file::MAGIC) {
             let mut records = ParquetRecords::open(input, |_| true)?;
-            return Ok(Container::Parquet.with_names(&records.names(), &first(&mut records)?));
+            return Ok(Container::Parquet.with_names(
+                &records.names(),
+                &first(&mut records)?,
+                statements,
+            ));
         }
         if head.starts_with(feather::MAGIC) {
             let mut records = FeatherRecords::open(input, |_| true)?;
-            return Ok(Container::Feather.with_names(&records.names(), &first(&mut records)?));
+            return Ok(Container::Feather.with_names(
+                &records.names(),
+                &first(&mut records)?,
+                statements,
+            ));
         }
         if head.starts_with(b"FEA1") {
             return Ok(Detection::Rejected(
                 "version 1 of Feather: save it with a newer pyarrow".into(),
             ));
         }
-        if let Some(found) = json::inner_lists(head).find_map(|at| Container::candles_at(head, at))
-        {
+        if let Some(found) = Container::detect_json(input, head, statements)? {
             return Ok(found);
         }
-        if let Some((keys, rows)) = JsonRecords::first(head) {
-            let is_nested = |row: &ByteRecord| {
-                row.iter().all(|it| it.starts_with(b"{") || it.starts_with(b"["))
-            };
-            let mut all = rows.iter().map(|row| match Container::Json(0).with_names(&keys, row) {
-                Detection::Tables(..) if is_nested(row) => Detection::Rejected(BY_COLUMNS.into()),
-                detection => detection,
-            });
-            return Ok(all
-                .find(|it| !matches!(it, Detection::Unknown))
-                .unwrap_or(Detection::Unknown));
-        }
         let is_cut = head.len() as u64 == HEAD_BYTES && !head.iter().any(|it| b"\r\n".contains(it));
-        Ok(match delimited::detect(head) {
-            Some(_) if is_cut => Detection::Rejected(format!(
+        Ok(match delimited::detect(head, statements) {
+            Detection::Unknown(advice) => Detection::Unknown(advice),
+            _ if is_cut => Detection::Rejected(format!(
                 "line 1 is longer than {HEAD_BYTES} bytes: save only the columns that are needed"
             )),
-            Some(Ok((dialect, tables))) => Detection::Tables(Container::Csv(dialect), tables),
-            Some(Err((line, it))) => Detection::Rejected(format!("line {line}: {}", it.message)),
-            None => Detection::Unknown,
+            Detection::Tables(dialect, tables) => {
+                Detection::Tables(Container::Csv(dialect), tables)
+            }
+            Detection::Rejected(reason) => Detection::Rejected(reason),
         })
     }
 
-    /// The responses of many APIs have their candles inside an object.
-    fn candles_at(head: &[u8], offset: usize) -> Option<Detection> {
-        let (keys, rows) = JsonRecords::first(&head[offset..])?;
-        let found = Container::Json(offset).with_names(&keys, &rows[0]);
-        matches!(&found, Detection::Tables(_, it) if it[0].layout == Layout::Candles)
-            .then_some(found)
+    fn detect_json(
+        input: &Input,
+        head: &[u8],
+        statements: &Statements,
+    ) -> Result<Option<Detection<Container>>> {
+        if !matches!(head.trim_ascii_start(), [b'[' | b'{', ..]) {
+            return Ok(None);
+        }
+        let inner =
+            json::inner_lists(head).find_map(|at| Container::candles_at(head, at, statements));
+        if inner.is_some() {
+            return Ok(inner);
+        }
+        // One deep book can be longer than the head.
+        let Some((keys, rows)) = JsonRecords::first(input.stream()?) else { return Ok(None) };
+        let has_lists = |row: &ByteRecord| row.iter().all(|cell| matches!(cell, [b'{' | b'[', ..]));
+        let mut all =
+            rows.iter().map(|row| match Container::Json(0).with_names(&keys, row, statements) {
+                Detection::Tables(..) if has_lists(row) => Detection::Rejected(BY_COLUMNS.into()),
+                detection => detection,
+            });
+        let known = all.clone().find(|detection| !matches!(detection, Detection::Unknown(_)));
+        Ok(known.or_else(|| all.next()))
     }
 
-    fn with_names(self, names: &[String], row: &ByteRecord) -> Detection {
+    /// The responses of many APIs have their candles inside an object.
+    fn candles_at(
+        head: &[u8],
+        offset: usize,
+        statements: &Statements,
+    ) -> Option<Detection<Container>> {
+        let (keys, rows) = JsonRecords::first(Box::new(Cursor::new(head[offset..].to_vec())))?;
+        let found = Container::Json(offset).with_names(&keys, &rows[0], statements);
+        let Detection::Tables(_, tables) = &found else { return None };
+        let is_meant =
+            |reading: &Columns| reading.layout == Layout::Candles || reading.statement.is_some();
+        tables.iter().flatten().any(is_meant).then_some(found)
+    }
+
+    fn with_names(
+        self,
+        names: &[String],
+        row: &ByteRecord,
+        statements: &Statements,
+    ) -> Detection<Container> {
         let row: Vec<&[u8]> = row.iter().map(bare).collect();
-        let names: Vec<&[u8]> = names.iter().map(String::as_bytes).collect();
-        let columns = match names.is_empty() {
-            true => Columns::of_row(&row).map(Ok),
-            false => Columns::of_header(&Header::new(&names), &row),
+        let header = if names.is_empty() {
+            assumed_header(&row, 0)
+        } else {
+            Header::of_names(names.to_vec(), true)
         };
-        match (columns, &self) {
-            (Some(Ok(columns)), _) => Detection::Tables(self, vec![columns]),
-            (Some(Err(Incomplete { message })), _) => Detection::Rejected(message),
-            (None, Container::Json(_)) => Detection::Unknown,
-            (None, _) => Detection::Rejected(
-                "it has no column `time`, `open`, `high`, `low`, `close` or `price`: name a table of \
-                 candles, trades, quotes or books"
-                    .into(),
-            ),
+        match propose(&header, &row, statements) {
+            Proposal::Readings(readings) => Detection::Tables(self, vec![readings]),
+            Proposal::Incomplete(message) => Detection::Rejected(message),
+            Proposal::None => {
+                Detection::Unknown(advice(header.is_in_file.then_some(&header), &row, statements))
+            }
         }
     }
 
-    pub(super) fn open(&self, input: &Input, columns: &Columns) -> Result<Box<dyn Records>> {
-        let is_used = |at: usize| columns.used().any(|it| it == at);
+    /// The cells of columns that are not used may be left empty.
+    pub(super) fn open(
+        &self,
+        input: &Input,
+        columns: &Columns,
+        is_used: &dyn Fn(usize) -> bool,
+    ) -> Result<Box<dyn Records>> {
         Ok(match self {
             Container::Csv(dialect) => {
                 Box::new(CsvRecords::open(input.stream()?, dialect.clone(), columns)?)

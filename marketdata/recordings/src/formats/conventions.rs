@@ -7,10 +7,10 @@ use anyhow::{Context, Result, bail, ensure};
 use feed::time::SECOND_NS;
 use protocol::MINUTE_NS;
 
-use super::book_table::RowCheck;
 use super::layout::{Column, Layout, Publisher};
 use super::number::{DecimalMark, is_missing};
-use super::table::{Shape, Table, shown};
+use super::records::shown;
+use super::table::{Shape, Table};
 use super::yahoo;
 use crate::date::{DateOrder, WrittenTime};
 use crate::input::Input;
@@ -49,29 +49,7 @@ pub(super) fn infer(input: &Input, shape: &mut Shape, options: &Options) -> Resu
         shape.conventions.is_coin =
             ticker.map_or_else(|| input.names().any(yahoo::is_coin), yahoo::is_coin);
     }
-    if shape.columns.layout == Layout::BookSnapshots
-        && shape.columns.publisher != Publisher::Databento
-    {
-        check_snapshots(&mut Table::open(input, shape.clone())?)?;
-    }
     Ok(())
-}
-
-fn check_snapshots(table: &mut Table) -> Result<()> {
-    let mut check = RowCheck::default();
-    for _ in 0..SAMPLE_ROWS {
-        if !table.advance(&mut 0).unwrap_or(false) {
-            break;
-        }
-        let price = |position| table.price_at(Some(position)).unwrap_or(0);
-        // The reader reports a size that is no number.
-        let size = |position| table.quantity_at(Some(position)).unwrap_or(1);
-        let levels = table.shape.columns.levels.iter();
-        check.add(&Vec::from_iter(
-            levels.map(|&[bid, bids, ask, asks]| [price(bid), size(bids), price(ask), size(asks)]),
-        ));
-    }
-    check.problem().map_or(Ok(()), |problem| bail!(problem))
 }
 
 /// How numbers and dates are written.
@@ -120,7 +98,7 @@ impl Spelling {
         if self.decimal_mark.is_none() {
             let numbers =
                 Column::PRICES.into_iter().chain(Column::QUANTITIES).map(|it| columns.position(it));
-            let mut all = numbers.chain(columns.levels.iter().flatten().map(|at| Some(*at)));
+            let mut all = numbers.chain(columns.levels.values().flatten().map(|at| Some(*at)));
             self.decimal_mark = all.find_map(|at| DecimalMark::of(table.cell_at(at)));
         }
         let is_fixed = |cell: &[u8]| {
@@ -169,7 +147,10 @@ impl CandleTimes {
                 continue;
             }
             let Ok(time) = table.row_time(true) else { break };
-            times.entry(table.cell(Column::Symbol).to_vec()).or_default().push(time);
+            times
+                .entry(Column::MARKET.map(|column| table.cell(column)).concat())
+                .or_default()
+                .push(time);
             candles.add(table, time);
         }
         for times in times.values_mut() {

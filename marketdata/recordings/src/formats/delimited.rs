@@ -6,11 +6,13 @@ use anyhow::{Result, anyhow, ensure};
 use cli_support::open::Stream;
 use csv::{ByteRecord, ReaderBuilder, Terminator};
 
-use super::columns::{Columns, Incomplete, time_in};
+use super::columns::Columns;
 use super::header::{Header, is_header};
+use super::headerless::assumed_header;
 use super::layout::{Column, Layout, Publisher};
 use super::number::is_number;
-use super::records::{RECORD_BYTES_MAX, Records, bare};
+use super::proposal::{Detection, Proposal, Statements, advice, propose};
+use super::records::{RECORD_BYTES_MAX, Records, bare, time_in};
 use crate::date::WrittenTime;
 
 /// The maximum number of lines before the header or the first row.
@@ -29,34 +31,37 @@ pub(super) struct Dialect {
     skipped: (u64, u64),
 }
 
-/// A dialect, and the columns of each table in the file. Only a header with several tickers has several.
-pub(super) type Detected = (Dialect, Vec<Columns>);
-
 /// The first lines of a file, split at one separator.
 struct Head<'a> {
     lines: &'a [&'a [u8]],
     separator: u8,
     line_end: u8,
+    statements: &'a Statements<'a>,
 }
 
-/// Detects the table that a file begins with. The error has the line of a header that lacks a column.
-pub(super) fn detect(head: &[u8]) -> Option<Result<Detected, (usize, Incomplete)>> {
+/// Detects the table that a file begins with.
+pub(super) fn detect(head: &[u8], statements: &Statements) -> Detection<Dialect> {
     let line_end = if head.contains(&b'\n') { b'\n' } else { b'\r' };
     let lines: Vec<&[u8]> =
         head.split(|byte| *byte == line_end).take(2 * TITLE_LINES_MAX).collect();
-    let (mut first_row, mut incomplete) = (None, None);
+    let mut first_row = None;
+    let mut incomplete = None;
+    let mut advice = None;
     for (at, line) in lines.iter().enumerate().take(TITLE_LINES_MAX) {
         for &separator in SEPARATORS.iter().filter(|it| line.contains(it)) {
-            let head = Head { lines: &lines, separator, line_end };
-            match head.with_header(at) {
-                Some(Ok(detected)) => return Some(Ok(detected)),
-                Some(Err(lacking)) => incomplete = incomplete.or(Some((at + 1, lacking))),
-                None => {}
-            }
-            if let Some(detected) =
-                head.without_header(at, first_row.unwrap_or(at), incomplete.is_some())
-            {
-                return Some(Ok(detected));
+            let head = Head { lines: &lines, separator, line_end, statements };
+            let detection = match head.with_header(at) {
+                Detection::Unknown(_) => {
+                    head.without_header(at, first_row.unwrap_or(at), incomplete.is_some())
+                }
+                detection => detection,
+            };
+            match detection {
+                Detection::Tables(..) => return detection,
+                Detection::Rejected(reason) => {
+                    incomplete = incomplete.or(Some(format!("line {}: {reason}", at + 1)))
+                }
+                Detection::Unknown(found) => advice = advice.or(found),
             }
         }
         // A damaged row must not be mistaken for a title.
@@ -69,21 +74,30 @@ pub(super) fn detect(head: &[u8]) -> Option<Result<Detected, (usize, Incomplete)
             first_row.get_or_insert(at);
         }
     }
-    incomplete.map(Err)
+    incomplete.map_or(Detection::Unknown(advice), Detection::Rejected)
+}
+
+fn is_value(cell: &&[u8]) -> bool {
+    is_number(cell) || time_in(cell).is_some()
 }
 
 impl<'a> Head<'a> {
-    fn with_header(&self, at: usize) -> Option<Result<Detected, Incomplete>> {
+    fn with_header(&self, at: usize) -> Detection<Dialect> {
         let names = self.cells(at);
-        let is_value = |cell: &&[u8]| is_number(cell) || time_in(cell).is_some();
         let header = Header::new(&names);
+        // A row may have words such as `bid`, and `--table` may give columns by their numbers.
+        let has_values = names.iter().any(is_value) && header.first_numbered().is_none();
         let is_row = |line: &usize| self.cells(*line).iter().any(is_value);
         let first = (at + 1..self.lines.len()).find(is_row);
         let row = first.map(|line| self.cells(line)).unwrap_or_default();
-        let columns = match Columns::of_header(&header, &row)? {
-            Ok(columns) => columns,
-            Err(incomplete) => return Some(Err(incomplete)),
+        let is_title = names.len() + 1 < row.len();
+        let statements = if has_values || is_title { &[] } else { self.statements };
+        let readings = match propose(&header, &row, statements) {
+            Proposal::Readings(readings) => readings,
+            Proposal::Incomplete(message) if !has_values => return Detection::Rejected(message),
+            _ => return Detection::Unknown(None),
         };
+        let columns = &readings[0];
         let mut dialect =
             self.dialect(at + 1, columns.used().map(|it| it + 1).fold(names.len(), usize::max));
         if !columns.has_header
@@ -93,11 +107,11 @@ impl<'a> Head<'a> {
             dialect.width = dialect.width.max(row.len());
         }
         let Some(first) = first.filter(|_| columns.layout == Layout::Candles) else {
-            return Some(Ok((dialect, vec![columns])));
+            return Detection::Tables(dialect, vec![readings]);
         };
         let first = first.min(at + 1 + MORE_HEADER_LINES_MAX);
-        let tables = self.by_ticker(at, first, &columns, &row).unwrap_or_else(|| vec![columns]);
-        Some(Ok((self.dialect(first, dialect.width), tables)))
+        let tables = self.by_ticker(at, first, columns, &row).unwrap_or_else(|| vec![readings]);
+        Detection::Tables(self.dialect(first, dialect.width), tables)
     }
 
     /// yfinance writes each column's ticker into the line below or above the names.
@@ -107,7 +121,7 @@ impl<'a> Head<'a> {
         first_row: usize,
         columns: &Columns,
         row: &[&[u8]],
-    ) -> Option<Vec<Columns>> {
+    ) -> Option<Vec<Vec<Columns>>> {
         let prices = Column::OHLC.map(|it| columns.position(it));
         let is_tickers = |cells: &Vec<&[u8]>| {
             let [open, others @ ..] = prices.map(|at| cells.get(at?).filter(|it| !it.is_empty()));
@@ -125,9 +139,9 @@ impl<'a> Head<'a> {
         let table = |ticker: &[u8]| {
             let mut header = Header::new(&self.cells(at));
             (0..tickers.len()).filter(|it| tickers[*it] != ticker).for_each(|it| header.hide(it));
-            let mut found = Columns::of_header(&header, row)?.ok()?;
+            let mut found = Columns::find(Layout::Candles, &header, row);
             found.symbol = Some(String::from_utf8_lossy(ticker).to_uppercase());
-            Some(found)
+            found.missing().is_empty().then(|| vec![found])
         };
         Some(distinct.into_iter().filter_map(table).collect::<Vec<_>>()).filter(|it| !it.is_empty())
     }
@@ -138,17 +152,30 @@ impl<'a> Head<'a> {
         at: usize,
         first_row: usize,
         follows_header: bool,
-    ) -> Option<Detected> {
+    ) -> Detection<Dialect> {
         let cells = self.cells(at);
-        let columns = Columns::of_row(&cells)?;
+        if !cells.iter().any(is_value) {
+            return Detection::Unknown(None);
+        }
         // Names that are not known may give the columns another meaning than the usual one.
         let is_names = |line: usize| {
             let above = self.cells(line);
             above.len() >= cells.len() && !above.iter().any(|it| is_number(it))
         };
-        let is_uncertain =
-            columns.publisher == Publisher::Unknown && (follows_header || (0..at).any(is_names));
-        (!is_uncertain).then(|| (self.dialect(first_row, cells.len()), vec![columns]))
+        let names = (0..at).rfind(|line| is_names(*line));
+        let is_certain = |reading: &Columns| {
+            reading.publisher != Publisher::Unknown || !follows_header && names.is_none()
+        };
+        match propose(&assumed_header(&cells, 0), &cells, self.statements) {
+            Proposal::Readings(readings) if readings.iter().any(is_certain) => {
+                Detection::Tables(self.dialect(first_row, cells.len()), vec![readings])
+            }
+            Proposal::Incomplete(message) => Detection::Rejected(message),
+            _ => {
+                let header = names.map(|line| Header::new(&self.cells(line)));
+                Detection::Unknown(advice(header.as_ref(), &cells, self.statements))
+            }
+        }
     }
 
     fn dialect(&self, first_row: usize, width: usize) -> Dialect {

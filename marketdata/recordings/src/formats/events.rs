@@ -1,23 +1,30 @@
 //! The events that the rows of a table stand for.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use feed::time::{MILLISECOND_NS, SECOND_NS};
 use protocol::Side;
 
+use super::book_table::ListReader;
+use super::divisions::{Divider, Point};
 use super::layout::{Column, Layout, Publisher};
 use super::names::Names;
 use super::number::{self, ONE, flag, is_missing, is_zero};
 use super::row::{Event, Name, Notes, Origin, Reader, Row};
-use super::table::{Table, shown};
-use super::yahoo;
+use super::sides::SideReader;
+use super::table::Table;
+use super::{volumes, yahoo};
 use crate::interval::Interval;
 
 const WITHOUT_PRICES: &str = "a row has no prices: such rows are left out";
 const WIDENED: &str = "open or close is just outside low and high: such candles are widened";
 const QUOTE_VOLUME: &str =
     "Yahoo has the volume of a coin in the quote currency: it is converted at the close";
+const SWAPPED: &str =
+    "the volumes in the base and the quote asset are swapped: such rows are corrected";
+const NO_VOLUME: &str =
+    "no column is known to be the volume: if one is, give --table candles,volume=COLUMN";
 const BIDS: &str =
     "the candles have bids and asks: the bids are played, with the spread of --spread";
 /// Open and close may be outside of low and high by this fraction of the price: with a note, and without one.
@@ -33,8 +40,9 @@ pub(super) struct TableReader {
     /// The events of the current row that are not returned yet.
     events: VecDeque<Event<u128>>,
     current: Row,
-    /// For each name: the exchange of its last candle, and the earliest and the latest time so far.
-    exchanges: BTreeMap<usize, (Vec<u8>, u64, u64)>,
+    sides: SideReader,
+    lists: ListReader,
+    dividers: Vec<Divider>,
 }
 
 impl TableReader {
@@ -46,13 +54,22 @@ impl TableReader {
         {
             notes.add(1, BIDS);
         }
+        let may_be_volume = |at: &usize| columns.names[*at].to_lowercase().contains("vol");
+        if columns.layout == Layout::Candles
+            && !columns.has(Column::Volume)
+            && columns.unexplained().iter().any(may_be_volume)
+        {
+            notes.add(1, NO_VOLUME);
+        }
         TableReader {
+            sides: SideReader::new(columns),
+            lists: ListReader::default(),
+            dividers: columns.labels.iter().map(|at| Divider::new(*at, columns.layout)).collect(),
             table,
             names,
             notes,
             events: VecDeque::new(),
             current: Row::default(),
-            exchanges: BTreeMap::new(),
         }
     }
 
@@ -68,20 +85,46 @@ impl TableReader {
         let is_ordered_by_id = publisher == Publisher::Binance && self.table.has(Column::Id);
         (row.name, row.id) = (name, is_ordered_by_id.then(|| self.id()).transpose()?);
         if self.table.cell(Column::Action) == b"T" && !self.lacks(Column::Price) {
-            self.events.push_back(self.trade()?);
+            let trade = self.trade()?;
+            self.events.push_back(trade);
         }
         let event = match layout {
             Layout::Candles => self.candle(row)?,
             Layout::Trades | Layout::AggregateTrades => self.trade()?,
             Layout::Quotes => self.top()?,
-            Layout::BookChanges => self.level()?,
+            Layout::BookChanges | Layout::Levels => self.level()?,
             Layout::Bands => self.band()?,
             Layout::Tickers => self.ticker()?,
             Layout::FundingRates => self.funding()?,
             Layout::BookSnapshots => return self.snapshot(),
+            Layout::NestedBooks => return self.nested_snapshot(),
+            Layout::LevelPairs => {
+                let positions =
+                    Column::QUOTE.map(|column| self.table.shape.columns.position(column));
+                let [bid, ask] = self.level_pair(positions)?;
+                self.events.push_back(bid);
+                ask
+            }
         };
         self.events.push_back(event);
         Ok(())
+    }
+
+    fn follow_labels(&mut self, row: &Row) {
+        let price = self.events.iter().find_map(|event| match *event {
+            Event::Trade { price, .. }
+            | Event::Level { price, .. }
+            | Event::Top { prices: [price, _], .. }
+            | Event::Candle { prices: [.., price], .. } => Some(price).filter(|price| *price > 0),
+            Event::Ticker { mark, .. } => Some(mark),
+            Event::Funding { .. } | Event::Band { .. } => Some(0),
+            _ => None,
+        });
+        let Some(price) = price else { return };
+        for divider in &mut self.dividers {
+            let value = self.table.cell_at(Some(divider.position));
+            divider.add(row.name, value, Point { time: row.time, price });
+        }
     }
 
     fn lacks(&self, column: Column) -> bool {
@@ -95,7 +138,7 @@ impl TableReader {
                 Column::OHLC.iter().any(|it| self.lacks(*it))
                     || Column::OHLC.iter().all(|it| is_zero(self.table.cell(*it)))
             }
-            (Layout::Trades, Publisher::Unknown | Publisher::Databento) => {
+            (Layout::Trades, Publisher::Unknown | Publisher::Databento) | (Layout::Levels, _) => {
                 self.lacks(Column::Price)
             }
             _ => false,
@@ -108,11 +151,16 @@ impl TableReader {
     }
 
     fn candle(&mut self, row: &mut Row) -> Result<Event<u128>> {
-        self.check_exchange(row)?;
         let prices = self.candle_prices(row.number)?;
         let given =
             |column| (!is_missing(self.table.cell(column))).then(|| self.table.quantity(column));
         let mut volume = given(Column::Volume).transpose()?.unwrap_or(0);
+        if let Some(Ok(in_quote)) = given(Column::QuoteVolume)
+            && volumes::is_swapped(volume, prices[3], in_quote)
+        {
+            volume = in_quote;
+            self.notes.add(row.number, SWAPPED);
+        }
         if self.has_quote_volume() {
             volume =
                 (volume * (ONE / HALF_VOLUME_STEP) / prices[3]).saturating_mul(HALF_VOLUME_STEP);
@@ -141,27 +189,6 @@ impl TableReader {
                 [] => conventions.is_coin,
                 ticker => yahoo::is_coin(&String::from_utf8_lossy(ticker)),
             }
-    }
-
-    /// A symbol may go on at another exchange, but two exchanges must not cover the same time.
-    fn check_exchange(&mut self, row: &Row) -> Result<()> {
-        let exchange = self.table.cell(Column::Source);
-        if exchange.is_empty() {
-            return Ok(());
-        }
-        let (before, first, last) = self
-            .exchanges
-            .entry(row.name)
-            .or_insert_with(|| (exchange.to_vec(), row.time, row.time));
-        ensure!(
-            before == exchange || !(*first..=*last).contains(&row.time),
-            "the exchanges `{}` and `{}` have candles for the same time: keep the rows of one",
-            shown(before),
-            shown(exchange)
-        );
-        exchange.clone_into(before);
-        (*first, *last) = (row.time.min(*first), row.time.max(*last));
-        Ok(())
     }
 
     fn candle_prices(&mut self, number: u64) -> Result<[u128; 4]> {
@@ -204,13 +231,12 @@ impl TableReader {
         })
     }
 
-    fn trade(&self) -> Result<Event<u128>> {
+    fn trade(&mut self) -> Result<Event<u128>> {
         let table = &self.table;
-        let taker = match table.has(Column::IsBuyerMaker) {
-            true => {
-                Some(if table.read(Column::IsBuyerMaker, flag)? { Side::Sell } else { Side::Buy })
-            }
-            false => table.read(Column::Side, taker)?,
+        let taker = if table.has(Column::IsBuyerMaker) {
+            Some(if table.read(Column::IsBuyerMaker, flag)? { Side::Sell } else { Side::Buy })
+        } else {
+            table.read(Column::Side, |cell| self.sides.read(cell))?
         };
         let quantity = table.quantity(Column::Quantity)?;
         // Binance's futures have rows in which both are 0.
@@ -270,30 +296,64 @@ impl TableReader {
 
     fn snapshot(&mut self) -> Result<()> {
         self.events.push_back(Event::Clear { side: None, until: None });
-        for &[bid, bids, ask, asks] in &self.table.shape.columns.levels {
-            for (side, price, quantity) in [(Side::Buy, bid, bids), (Side::Sell, ask, asks)] {
-                let (price, quantity) = self.resting(Some(price), Some(quantity))?;
-                self.events.push_back(Event::Level {
-                    side,
-                    price,
-                    quantity,
-                    origin: Origin::Refresh,
-                });
-            }
+        for positions in self.table.shape.columns.levels.values() {
+            self.events.extend(self.level_pair(positions.map(Some))?);
         }
         Ok(())
     }
 
-    fn level(&self) -> Result<Event<u128>> {
+    fn level_pair(&self, [bid, bids, ask, asks]: [Option<usize>; 4]) -> Result<[Event<u128>; 2]> {
+        let level = |side, (price, quantity)| Event::Level {
+            side,
+            price,
+            quantity,
+            origin: Origin::Refresh,
+        };
+        Ok([
+            level(Side::Buy, self.resting(bid, bids)?),
+            level(Side::Sell, self.resting(ask, asks)?),
+        ])
+    }
+
+    fn nested_snapshot(&mut self) -> Result<()> {
+        self.events.push_back(Event::Clear { side: None, until: None });
+        let sides =
+            [(Side::Buy, Column::Bid, Column::BidSize), (Side::Sell, Column::Ask, Column::AskSize)];
+        for (side, prices, sizes) in sides {
+            self.table.read(prices, |cell| {
+                let mut last = (0, 0);
+                for [price, size] in self.lists.levels(cell, self.table.cell(sizes))? {
+                    let price = number::price(price, None)?;
+                    // A list of single orders has a price several times in a row.
+                    let (last_price, last_quantity) = last;
+                    let before = if price == last_price { last_quantity } else { 0 };
+                    let quantity = number::quantity(size, None)?.saturating_add(before);
+                    self.events.push_back(Event::Level {
+                        side,
+                        price,
+                        quantity,
+                        origin: Origin::Refresh,
+                    });
+                    last = (price, quantity);
+                }
+                Ok(())
+            })?;
+        }
+        Ok(())
+    }
+
+    fn level(&mut self) -> Result<Event<u128>> {
         let table = &self.table;
         let quantity = table.quantity(Column::Quantity)?;
-        let side = table.read(Column::Side, |cell| match cell {
-            _ if cell.eq_ignore_ascii_case(b"bid") => Ok(Side::Buy),
-            _ if cell.eq_ignore_ascii_case(b"ask") => Ok(Side::Sell),
-            _ => bail!("neither bid nor ask"),
-        })?;
-        let origin =
-            if table.read(Column::IsSnapshot, flag)? { Origin::Snapshot } else { Origin::Update };
+        ensure!(table.has(Column::Side), "no column has the side: add `side=COLUMN` to --table");
+        let side = table.read(Column::Side, |cell| self.sides.read(cell)?.context("no side"))?;
+        let origin = if table.shape.columns.layout == Layout::Levels {
+            Origin::Refresh
+        } else if table.has(Column::IsSnapshot) && table.read(Column::IsSnapshot, flag)? {
+            Origin::Snapshot
+        } else {
+            Origin::Update
+        };
         let price = table.price_at(table.shape.columns.position(Column::Price))?;
         Ok(Event::Level { side, price, quantity, origin })
     }
@@ -305,7 +365,7 @@ impl TableReader {
             None => number::exact(cell, mark).map(|_| Side::Sell),
         })?;
         let (quantity, notional) =
-            (self.table.quantity(Column::Quantity)?, self.table.quantity(Column::Notional)?);
+            (self.table.quantity(Column::Depth)?, self.table.quantity(Column::Notional)?);
         // COIN-M gives quantities in contracts of a fixed dollar value, and the notional in the coin.
         let (money, coins) = match self.names.all.first().filter(|it| it.market == "coinm") {
             Some(name) if name.symbol.starts_with("BTCUSD") => (quantity * 100, notional),
@@ -315,18 +375,6 @@ impl TableReader {
         let money =
             money.checked_mul(ONE).context("the notional is too large: fix or remove the line")?;
         Ok(Event::Band { side, mean: money.checked_div(coins).unwrap_or(0), quantity })
-    }
-}
-
-/// Databento writes the side of a seller as `A`, for ask.
-fn taker(cell: &[u8]) -> Result<Option<Side>> {
-    let is_one_of =
-        |words: &[&str]| words.iter().any(|it| cell.eq_ignore_ascii_case(it.as_bytes()));
-    match cell {
-        _ if is_one_of(&["buy", "b", "buyer", "1"]) => Ok(Some(Side::Buy)),
-        _ if is_one_of(&["sell", "s", "a", "seller", "-1"]) => Ok(Some(Side::Sell)),
-        _ if is_one_of(&["unknown", "n"]) || is_missing(cell) => Ok(None),
-        _ => bail!("neither buy nor sell"),
     }
 }
 
@@ -341,6 +389,7 @@ impl Reader for TableReader {
                 return Ok(false);
             }
             self.read_row(row)?;
+            self.follow_labels(row);
             self.current = *row;
         }
     }
@@ -351,5 +400,9 @@ impl Reader for TableReader {
 
     fn notes(&self) -> Notes {
         self.notes.clone()
+    }
+
+    fn rejection(&self) -> Option<String> {
+        self.dividers.iter().find_map(|divider| divider.rejection(&self.table.shape.columns))
     }
 }

@@ -13,7 +13,7 @@ use cli_support::open::InputFile;
 use csv::ByteRecord;
 
 use super::guard::guarded;
-use super::records::Records;
+use super::records::{RECORD_BYTES_MAX, Records};
 use super::typed::{Unit, write_integer, write_plain};
 use crate::input::Input;
 
@@ -82,6 +82,8 @@ fn write(cell: &mut Vec<u8>, column: &dyn Array, at: usize) -> Option<()> {
         DataType::Utf8 => write_plain(cell, column.as_string_opt::<i32>()?.value(at)),
         DataType::LargeUtf8 => write_plain(cell, column.as_string_opt::<i64>()?.value(at)),
         DataType::Utf8View => write_plain(cell, column.as_string_view_opt()?.value(at)),
+        DataType::List(_) => write_list(cell, &column.as_list_opt::<i32>()?.value(at)),
+        DataType::LargeList(_) => write_list(cell, &column.as_list_opt::<i64>()?.value(at)),
         DataType::Dictionary(..) => {
             let dictionary = column.as_any_dictionary_opt()?;
             let (key, _) = integer(dictionary.keys(), at)?;
@@ -90,6 +92,21 @@ fn write(cell: &mut Vec<u8>, column: &dyn Array, at: usize) -> Option<()> {
         _ => integer(column, at).map(|(value, unit)| write_integer(cell, value, unit))?,
     }
     Some(())
+}
+
+fn write_list(cell: &mut Vec<u8>, items: &dyn Array) {
+    cell.push(b'[');
+    // A list of nulls can claim any length. One that is cut here has no end, and is rejected if it is read.
+    for at in 0..items.len() {
+        if cell.len() as u64 > RECORD_BYTES_MAX {
+            return;
+        }
+        if at > 0 {
+            cell.push(b',');
+        }
+        write(cell, items, at);
+    }
+    cell.push(b']');
 }
 
 fn integer(column: &dyn Array, at: usize) -> Option<(i128, Unit)> {

@@ -1,5 +1,9 @@
 //! Infers a file's venue and market, spot or futures, from its name and its folders.
 
+use percent_encoding::percent_decode_str;
+
+use super::layout::Column;
+use super::vocabulary::means;
 use crate::input::Input;
 use crate::symbol::is_quote;
 
@@ -48,6 +52,25 @@ impl TradingViewName {
             _ => "futures",
         }
     }
+}
+
+/// Whether a word means spot, or a kind of futures.
+pub(super) fn is_market_word(word: &str) -> bool {
+    let word = word.to_lowercase();
+    [SPOT_WORD, "swap", "linear", "inverse"]
+        .iter()
+        .chain(&FUTURES_WORDS)
+        .any(|known| *known == word)
+}
+
+/// The value in `symbol=ETHUSDT/year=2024/part-0.parquet`, as Arrow, Spark and DuckDB partition a table.
+pub(super) fn in_partition(input: &Input, column: Column) -> Option<String> {
+    let path = std::path::absolute(&input.path).ok()?;
+    path.ancestors().skip(1).find_map(|folder| {
+        let (name, value) = folder.file_name()?.to_str()?.split_once('=')?;
+        let value = percent_decode_str(value).decode_utf8().ok()?;
+        (means(name, column) && !value.is_empty()).then(|| value.to_uppercase())
+    })
 }
 
 /// Whether the file is of futures or of spot; `None` unless a word in its name or a whole folder name says so.

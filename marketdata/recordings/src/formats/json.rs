@@ -2,7 +2,7 @@
 //! an object. Only one row is in memory at a time.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, Cursor, Read};
+use std::io::{BufRead, Read};
 
 use anyhow::{Result, anyhow, bail, ensure};
 use cli_support::open::Stream;
@@ -29,8 +29,8 @@ pub(super) struct JsonRecords {
 
 impl JsonRecords {
     /// Returns the keys and the first rows, if the file begins like a table.
-    pub(super) fn first(head: &[u8]) -> Option<(Vec<String>, Vec<ByteRecord>)> {
-        let mut records = JsonRecords::open(Box::new(Cursor::new(head.to_vec())), 0).ok()?;
+    pub(super) fn first(stream: Stream) -> Option<(Vec<String>, Vec<ByteRecord>)> {
+        let mut records = JsonRecords::open(stream, 0).ok()?;
         let next = || {
             let mut record = ByteRecord::new();
             records.read(&mut record, &mut 0).ok()?.then_some(record)

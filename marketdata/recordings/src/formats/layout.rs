@@ -1,4 +1,4 @@
-//! The kinds of tables, and the names under which files have their columns.
+//! The kinds of tables, and the columns that each kind needs.
 
 /// What the rows of a table are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -9,8 +9,14 @@ pub(super) enum Layout {
     AggregateTrades,
     /// The best bid and ask.
     Quotes,
-    /// The best levels of both sides.
+    /// The best levels of both sides, in numbered columns.
     BookSnapshots,
+    /// The same, with a list of levels in a cell.
+    NestedBooks,
+    /// One level of a snapshot. The rows of one time are a whole book.
+    Levels,
+    /// The same, with a bid and an ask in each row.
+    LevelPairs,
     /// One level of a snapshot or of an update.
     BookChanges,
     /// The quantity within some percent of the price.
@@ -33,31 +39,40 @@ pub(super) enum Publisher {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Column {
     Time,
+    /// A time such as `updated_at`, which may tell only when a row was saved.
+    OtherTime,
     /// The time of day, if [`Column::Time`] has only the date.
     TimeOfDay,
     CloseTime,
-    Exchange,
-    /// The exchange in a table of candles, which is only checked.
-    Source,
+    Venue,
+    /// Spot, or a kind of futures.
+    Market,
     Symbol,
+    /// A column such as `coin`, which may say less than the name of the file.
+    OtherSymbol,
     Id,
+    OrderId,
     Open,
     High,
     Low,
     Close,
     Volume,
+    QuoteVolume,
+    TickVolume,
     TakerBuyVolume,
     Price,
     Quantity,
     Side,
     IsBuyerMaker,
     IsSnapshot,
+    Level,
     Action,
     Bid,
     BidSize,
     Ask,
     AskSize,
     Percentage,
+    Depth,
     Notional,
     MarkPrice,
     IndexPrice,
@@ -72,232 +87,130 @@ impl Column {
     pub(super) const COUNT: usize = Column::RecordType as usize + 1;
     pub(super) const OHLC: [Column; 4] = [Column::Open, Column::High, Column::Low, Column::Close];
     pub(super) const PRICES: [Column; 7] = [Open, High, Low, Close, Price, Bid, Ask];
-    pub(super) const QUANTITIES: [Column; 6] =
-        [Volume, TakerBuyVolume, Quantity, BidSize, AskSize, Notional];
+    pub(super) const QUANTITIES: [Column; 7] =
+        [Volume, TakerBuyVolume, Quantity, BidSize, AskSize, Depth, Notional];
+    pub(super) const QUOTE: [Column; 4] = [Bid, BidSize, Ask, AskSize];
+    pub(super) const MARKET: [Column; 3] = [Venue, Market, Symbol];
+
+    pub(super) fn word(self) -> &'static str {
+        ROLES.iter().find(|(column, _)| *column == self).map_or("", |(_, word)| word)
+    }
 }
 
 use Column::*;
 
-use crate::symbol::SYMBOL_COLUMNS;
-
-/// Columns, each with its names in the order of preference. Messages use the first name.
-pub(super) type Names = &'static [(Column, &'static str)];
-
-/// The columns by which a header is recognized.
-pub(super) struct Signature {
-    pub(super) publisher: Publisher,
-    pub(super) layout: Layout,
-    pub(super) required: Names,
-    pub(super) optional: Names,
-}
-
-pub(super) const TIME: &str = "time|local_timestamp|ts_recv|ts_event|open_time|opentime_ms|\
-    open_time_ms|open_timestamp|time_open|start_time|time_period_start|window_start|timestamp|\
-    timestamp_ms|timestamp_utc|unix|unix_timestamp|unix_time|epoch|created_time|transact_time|\
-    trade_time|datetime|datetime_utc|time_utc|date_utc|gmt_time|local_time|date|trade_date|day|start|\
-    ts|dt|t|utc|funding_time|calc_time|receive_time|event_time|system_time";
-const SYMBOL: (Column, &str) = (Symbol, SYMBOL_COLUMNS);
-const TAKER_BUY_VOLUME: &str =
-    "taker_buy_volume|taker_buy_base_asset_volume|taker_buy_base_volume|taker_buy_base";
-const TARDIS_NAMES: [(Column, &str); 3] =
-    [(Time, "local_timestamp"), (Exchange, "exchange"), (Symbol, "symbol")];
-/// The last trade, in the rows of Databento's books.
-const TRADE_IN_BOOK: Names = &[
-    SYMBOL,
-    (Exchange, "exchange"),
-    (Action, "action"),
-    (Side, "side"),
+/// The roles of columns, as `--table` and `market info` name them.
+pub(super) const ROLES: [(Column, &str); 34] = [
+    (Time, "time"),
+    (TimeOfDay, "time-of-day"),
+    (CloseTime, "close-time"),
+    (Venue, "venue"),
+    (Market, "market"),
+    (Symbol, "symbol"),
+    (Id, "id"),
+    (Open, "open"),
+    (High, "high"),
+    (Low, "low"),
+    (Close, "close"),
+    (Volume, "volume"),
+    (QuoteVolume, "quote-volume"),
+    (TakerBuyVolume, "taker-buy-volume"),
     (Price, "price"),
-    (Quantity, "size"),
+    (Quantity, "quantity"),
+    (Side, "side"),
+    (IsBuyerMaker, "is-buyer-maker"),
+    (IsSnapshot, "is-snapshot"),
+    (Level, "level"),
+    (Action, "action"),
+    (Bid, "bid"),
+    (BidSize, "bid-size"),
+    (Ask, "ask"),
+    (AskSize, "ask-size"),
+    (Percentage, "percentage"),
+    (Depth, "depth"),
+    (Notional, "notional"),
+    (MarkPrice, "mark-price"),
+    (IndexPrice, "index-price"),
+    (FundingRate, "funding-rate"),
+    (FundingTime, "funding-time"),
+    (FundingHours, "funding-hours"),
+    (RecordType, "record-type"),
 ];
 
-const fn signature(publisher: Publisher, layout: Layout, required: Names) -> Signature {
-    Signature { publisher, layout, required, optional: &[] }
+impl Layout {
+    /// If a table has the columns of several layouts side by side, the first of them is played.
+    pub(super) const PROPOSED: [Layout; 11] = [
+        Layout::Tickers,
+        Layout::BookChanges,
+        Layout::Bands,
+        Layout::Candles,
+        Layout::BookSnapshots,
+        Layout::NestedBooks,
+        Layout::Quotes,
+        Layout::LevelPairs,
+        Layout::Trades,
+        Layout::Levels,
+        Layout::FundingRates,
+    ];
+
+    /// The kind of table, as `--table` names it.
+    pub(super) fn kind(self) -> &'static str {
+        match self {
+            Layout::Candles => "candles",
+            Layout::Trades | Layout::AggregateTrades => "trades",
+            Layout::Quotes => "quotes",
+            Layout::BookSnapshots | Layout::NestedBooks => "books",
+            Layout::Levels | Layout::LevelPairs => "levels",
+            Layout::BookChanges => "changes",
+            Layout::Bands => "bands",
+            Layout::Tickers => "marks",
+            Layout::FundingRates => "funding",
+        }
+    }
+
+    /// The columns that it needs besides a time. `book_table` finds numbered levels.
+    pub(super) fn required(self) -> &'static [Column] {
+        match self {
+            Layout::Candles => &Column::OHLC,
+            Layout::Trades | Layout::AggregateTrades | Layout::Levels => &[Price, Quantity],
+            Layout::Quotes | Layout::LevelPairs | Layout::BookSnapshots => &Column::QUOTE,
+            Layout::NestedBooks => &[Bid, Ask],
+            Layout::BookChanges => &[Price, Quantity, Side],
+            Layout::Bands => &[Percentage, Depth, Notional],
+            Layout::Tickers => &[FundingTime, FundingRate, IndexPrice, MarkPrice],
+            Layout::FundingRates => &[FundingRate],
+        }
+    }
+
+    /// The columns that it reads if they are there, besides those that name the market.
+    pub(super) fn optional(self) -> &'static [Column] {
+        match self {
+            Layout::Candles => &[Volume, QuoteVolume, CloseTime, TakerBuyVolume, RecordType],
+            Layout::Trades | Layout::AggregateTrades => &[Side, IsBuyerMaker],
+            Layout::Quotes | Layout::BookSnapshots => &[Action],
+            Layout::NestedBooks => &[BidSize, AskSize],
+            Layout::Levels => &[Side, Level],
+            Layout::LevelPairs => &[Level],
+            Layout::BookChanges => &[IsSnapshot],
+            Layout::FundingRates => &[FundingHours],
+            Layout::Bands | Layout::Tickers => &[],
+        }
+    }
+
+    pub(super) fn has_row_per_level(self) -> bool {
+        matches!(self, Layout::Levels | Layout::LevelPairs)
+    }
+
+    pub(super) fn is_snapshots(self) -> bool {
+        self.has_row_per_level() || matches!(self, Layout::BookSnapshots | Layout::NestedBooks)
+    }
 }
-
-pub(super) const TARDIS_BOOK: Signature = signature(
-    Publisher::Tardis,
-    Layout::BookChanges,
-    &[
-        TARDIS_NAMES[0],
-        TARDIS_NAMES[1],
-        TARDIS_NAMES[2],
-        (Side, "side"),
-        (Price, "price"),
-        (Quantity, "amount"),
-        (IsSnapshot, "is_snapshot"),
-    ],
-);
-pub(super) const TARDIS_TRADES: Signature = signature(
-    Publisher::Tardis,
-    Layout::Trades,
-    &[
-        TARDIS_NAMES[0],
-        TARDIS_NAMES[1],
-        TARDIS_NAMES[2],
-        (Side, "side"),
-        (Price, "price"),
-        (Quantity, "amount"),
-        (Id, "id"),
-    ],
-);
-pub(super) const BINANCE_AGG_TRADES: Signature = signature(
-    Publisher::Binance,
-    Layout::AggregateTrades,
-    &[
-        (Time, "transact_time|timestamp|time"),
-        (Id, "agg_trade_id|aggregate_trade_id"),
-        (Price, "price"),
-        (Quantity, "quantity|qty"),
-        (IsBuyerMaker, "is_buyer_maker|was_the_buyer_the_maker"),
-    ],
-);
-pub(super) const BINANCE_TRADES: Signature = signature(
-    Publisher::Binance,
-    Layout::Trades,
-    &[
-        (Time, "time|timestamp"),
-        (Id, "id|trade_id"),
-        (Price, "price"),
-        (Quantity, "qty|quantity"),
-        (IsBuyerMaker, "is_buyer_maker|buyer_maker"),
-    ],
-);
-pub(super) const BINANCE_KLINES: Signature = Signature {
-    publisher: Publisher::Binance,
-    layout: Layout::Candles,
-    required: &[
-        (Time, "open_time|timestamp"),
-        (Open, "open"),
-        (High, "high"),
-        (Low, "low"),
-        (Close, "close"),
-        (Volume, "volume"),
-        (CloseTime, "close_time"),
-        (TakerBuyVolume, TAKER_BUY_VOLUME),
-    ],
-    optional: &[(Symbol, "symbol")],
-};
-pub(super) const BINANCE_BOOK_TICKER: Signature = signature(
-    Publisher::Binance,
-    Layout::Quotes,
-    &[
-        (Time, "transaction_time"),
-        (Id, "update_id"),
-        (Bid, "best_bid_price"),
-        (BidSize, "best_bid_qty"),
-        (Ask, "best_ask_price"),
-        (AskSize, "best_ask_qty"),
-    ],
-);
-pub(super) const BINANCE_BOOK_DEPTH: Signature = signature(
-    Publisher::Binance,
-    Layout::Bands,
-    &[(Time, "timestamp"), (Percentage, "percentage"), (Quantity, "depth"), (Notional, "notional")],
-);
-pub(super) const CANDLES: Signature = Signature {
-    publisher: Publisher::Unknown,
-    layout: Layout::Candles,
-    required: &[
-        (Time, TIME),
-        (Open, "open|o"),
-        (High, "high|h|max"),
-        (Low, "low|l|min"),
-        (Close, "close|c|last|price"),
-    ],
-    optional: &[
-        (Volume, "volume|base_volume|vol|v|real_volume|volume_traded|total_volume"),
-        (CloseTime, "close_time|close_time_ms|close_timestamp|time_close|end_time|time_period_end"),
-        (TakerBuyVolume, TAKER_BUY_VOLUME),
-        (RecordType, "rtype"),
-        (Column::Source, "exchange|venue"),
-        SYMBOL,
-    ],
-};
-/// Its levels are found by `book_table`.
-const BOOK_SNAPSHOTS: Signature = Signature {
-    publisher: Publisher::Unknown,
-    layout: Layout::BookSnapshots,
-    required: &[(Time, TIME)],
-    optional: TRADE_IN_BOOK,
-};
-pub(super) const QUOTES: Signature = Signature {
-    publisher: Publisher::Unknown,
-    layout: Layout::Quotes,
-    required: &[
-        (Time, TIME),
-        (Bid, "bid_price|bid|best_bid_price|best_bid"),
-        (BidSize, "bid_size|bid_amount|bid_qty|best_bid_qty|bid_volume"),
-        (Ask, "ask_price|ask|best_ask_price|best_ask"),
-        (AskSize, "ask_size|ask_amount|ask_qty|best_ask_qty|ask_volume"),
-    ],
-    optional: TRADE_IN_BOOK,
-};
-pub(super) const TRADES: Signature = Signature {
-    publisher: Publisher::Unknown,
-    layout: Layout::Trades,
-    required: &[
-        (Time, TIME),
-        (Price, "price|px|trade_price|p"),
-        (Quantity, "quantity|qty|size|size(base)|amount|volume|sz|vol|q"),
-    ],
-    optional: &[
-        (Side, "side|taker_side|direction"),
-        (IsBuyerMaker, "is_buyer_maker|buyer_maker"),
-        SYMBOL,
-    ],
-};
-const TARDIS_TICKERS: Signature = signature(
-    Publisher::Tardis,
-    Layout::Tickers,
-    &[
-        TARDIS_NAMES[0],
-        TARDIS_NAMES[1],
-        TARDIS_NAMES[2],
-        (FundingTime, "funding_timestamp"),
-        (FundingRate, "funding_rate"),
-        (IndexPrice, "index_price"),
-        (MarkPrice, "mark_price"),
-    ],
-);
-pub(super) const BINANCE_FUNDING_RATES: Signature = signature(
-    Publisher::Binance,
-    Layout::FundingRates,
-    &[
-        (Time, "calc_time"),
-        (FundingHours, "funding_interval_hours"),
-        (FundingRate, "last_funding_rate"),
-    ],
-);
-pub(super) const FUNDING_RATES: Signature = Signature {
-    publisher: Publisher::Unknown,
-    layout: Layout::FundingRates,
-    required: &[(Time, TIME), (FundingRate, "funding_rate|last_funding_rate")],
-    optional: &[(FundingHours, "funding_interval_hours"), SYMBOL],
-};
-
-/// A signature comes before any that has a subset of its columns.
-pub(super) const SIGNATURES: [&Signature; 14] = [
-    &TARDIS_TICKERS,
-    &BINANCE_FUNDING_RATES,
-    &TARDIS_BOOK,
-    &TARDIS_TRADES,
-    &BINANCE_AGG_TRADES,
-    &BINANCE_TRADES,
-    &BINANCE_KLINES,
-    &BINANCE_BOOK_TICKER,
-    &BINANCE_BOOK_DEPTH,
-    &CANDLES,
-    &BOOK_SNAPSHOTS,
-    &QUOTES,
-    &TRADES,
-    &FUNDING_RATES,
-];
 
 /// The name of a kind of table, for messages.
 pub(super) fn title(publisher: Publisher, layout: Layout) -> &'static str {
     match (publisher, layout) {
-        (_, Layout::BookChanges) => "Tardis incremental_book_L2",
+        (Publisher::Tardis, Layout::BookChanges) => "Tardis incremental_book_L2",
+        (_, Layout::BookChanges) => "changes of a book",
         (_, Layout::AggregateTrades) => "Binance aggTrades",
         (_, Layout::Bands) => "Binance bookDepth",
         (_, Layout::Tickers) => "Tardis derivative_ticker",
@@ -316,6 +229,7 @@ pub(super) fn title(publisher: Publisher, layout: Layout) -> &'static str {
         (_, Layout::Candles) => "candles",
         (_, Layout::Trades) => "trades",
         (_, Layout::Quotes) => "quotes",
-        (_, Layout::BookSnapshots) => "book snapshots",
+        (_, Layout::BookSnapshots | Layout::NestedBooks) => "book snapshots",
+        (_, Layout::Levels | Layout::LevelPairs) => "book snapshots with a row for each level",
     }
 }

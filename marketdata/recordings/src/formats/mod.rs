@@ -1,18 +1,24 @@
 //! The formats of market data files, each read as [rows](row::Row) in the venue's own units.
 //!
-//! Most are tables. `container` reads CSV, JSON, Parquet and Feather as rows of text cells, `columns` finds the
-//! meaning of each column, `sample` infers how numbers and times are written, `table` parses the cells, and
-//! `events` converts a row to events.
+//! Most are tables. `container` reads CSV, JSON, Parquet and Feather as rows of text cells, `proposal` finds
+//! the kinds that the header allows, `confirmation` checks them against the rows, `conventions` infers how numbers
+//! and times are written, `table` parses the cells, and `events` converts a row to events.
 
 mod book_table;
 mod columns;
+mod confirmation;
 mod container;
+mod conventions;
 mod delimited;
+mod description;
+mod divisions;
 mod events;
+mod evidence;
 mod feather;
 mod file_market;
 mod guard;
 mod header;
+mod headerless;
 mod hftbacktest;
 mod json;
 mod layout;
@@ -20,29 +26,47 @@ mod names;
 mod npy;
 pub(crate) mod number;
 mod parquet_file;
+mod proposal;
 mod records;
 pub(crate) mod row;
 mod sample;
+mod sides;
+pub(crate) mod statement;
 mod table;
 mod typed;
+mod vocabulary;
+mod volumes;
 mod yahoo;
 
 use anyhow::Result;
 
 use crate::input::Input;
 use crate::interval::Interval;
-use crate::symbol::{Options, in_folders, in_name, in_partition, ticker_in_name};
-use container::{Container, Detection};
+use crate::symbol::{Options, in_folders, in_name, ticker_in_name};
+use columns::Columns;
+use container::Container;
 use events::TableReader;
 use layout::{Column, Layout, Publisher};
 use names::Names;
+use proposal::Detection;
 use row::Reader;
+use sample::Sample;
 use table::{Conventions, Shape, Table};
 
 #[derive(Clone)]
 pub(crate) enum Format {
     Table(Box<Shape>),
     Array,
+}
+
+/// The result of looking at a file.
+pub(crate) enum Recognition {
+    /// A table with columns for several symbols has one format for each.
+    Formats(Vec<Format>),
+    /// A table that cannot be played, and why.
+    Rejected(String),
+    /// With advice if it is a table, for the case that no other reader knows the file.
+    Unknown(Option<String>),
 }
 
 /// The kinds of files that have data of a futures contract, but neither trades nor a book. Of two that cover the
@@ -78,23 +102,36 @@ impl Format {
         }
     }
 
-    /// Detects the format of a file that begins with `head`. A table with columns for several symbols has one
-    /// format for each, and an unknown file has none. The inner error says why a table cannot be played.
-    pub(crate) fn of(input: &Input, head: &[u8]) -> Result<Result<Vec<Format>, String>> {
+    /// Detects the format of a file that begins with `head`.
+    pub(crate) fn of(input: &Input, head: &[u8], options: &Options) -> Result<Recognition> {
         if head.starts_with(npy::MAGIC) {
-            return Ok(Ok(vec![Format::Array]));
+            return Ok(Recognition::Formats(vec![Format::Array]));
         }
-        Ok(match Container::detect(input, head)? {
-            Detection::Tables(container, tables) => {
-                let shape = |columns| Shape {
-                    container: container.clone(),
-                    columns,
-                    conventions: Conventions::default(),
-                };
-                Ok(tables.into_iter().map(|it| Format::Table(Box::new(shape(it)))).collect())
-            }
-            Detection::Rejected(reason) => Err(reason),
-            Detection::Unknown => Ok(Vec::new()),
+        let mut statements = Vec::from_iter(options.tables.iter().enumerate());
+        statements.retain(|(_, statement)| input.to_string().contains(&statement.file));
+        let (container, mut tables) = match Container::detect(input, head, &statements)? {
+            Detection::Tables(container, tables) => (container, tables),
+            Detection::Rejected(reason) => return Ok(Recognition::Rejected(reason)),
+            Detection::Unknown(advice) => return Ok(Recognition::Unknown(advice)),
+        };
+        let first = &tables[0][0];
+        let chosen = if is_documented(first) {
+            Ok(vec![tables[0].swap_remove(0)])
+        } else {
+            let sample = Sample::read(&mut *container.open(input, first, &|_| true)?, first);
+            let has_symbol = symbol_in_path(input, true).is_some();
+            tables
+                .into_iter()
+                .map(|readings| confirmation::choose(readings, &sample, has_symbol))
+                .collect()
+        };
+        let format = |columns| {
+            let conventions = Conventions::default();
+            Format::Table(Box::new(Shape { container: container.clone(), columns, conventions }))
+        };
+        Ok(match chosen {
+            Ok(tables) => Recognition::Formats(tables.into_iter().map(format).collect()),
+            Err(reason) => Recognition::Rejected(reason),
         })
     }
 
@@ -102,7 +139,7 @@ impl Format {
     pub(crate) fn prepare(&mut self, input: &Input, options: &Options) -> Result<()> {
         let is_wanted = self.symbol(input, options)?.is_none_or(|it| options.wants(&it));
         match self {
-            Format::Table(shape) if is_wanted => sample::infer(input, shape, options),
+            Format::Table(shape) if is_wanted => conventions::infer(input, shape, options),
             _ => Ok(()),
         }
     }
@@ -123,15 +160,45 @@ impl Format {
             return Ok(None);
         }
         let in_header = columns.and_then(|it| it.symbol.clone());
-        let found = in_header
-            .or_else(|| in_partition(&input.path))
-            .or_else(|| file_market::TradingViewName::of(input).map(|name| name.symbol))
-            .or_else(|| input.names().find_map(in_name))
-            .or_else(|| in_folders(&input.path));
-        // Any word may look like a ticker, so only tables of unknown origin are named by one.
-        let ticker =
-            || input.names().find_map(ticker_in_name).filter(|_| self.is_of_unknown_origin());
-        found.or_else(ticker).map_or_else(|| options.only_symbol(), Ok).map(Some)
+        let found = in_header.or_else(|| symbol_in_path(input, self.is_of_unknown_origin()));
+        found.map_or_else(|| options.only_symbol(), Ok).map(Some)
+    }
+
+    /// The lines in which `market info` shows how a table is read. `guesses` are those of the caller.
+    pub(crate) fn description(&self, options: &Options, mut guesses: Vec<String>) -> Vec<String> {
+        let Some(Shape { columns, conventions, .. }) = self.shape() else { return Vec::new() };
+        if conventions.is_utc_assumed {
+            guesses.push("the times are in UTC".to_owned());
+        }
+        let is_given = options.interval.is_some()
+            || columns.has(Column::CloseTime)
+            || columns.has(Column::RecordType);
+        if let Some(interval) = conventions.interval.filter(|_| !is_given) {
+            guesses.push(format!("a candle begins at its time, and lasts {interval}"));
+        }
+        if !columns.has(Column::Symbol) && columns.symbol.is_none() && options.symbols.is_empty() {
+            guesses.push("the symbol, from the path".to_owned());
+        }
+        description::lines(columns, &guesses)
+    }
+
+    /// The `--table` that states how it is read.
+    pub(crate) fn flag(&self) -> Option<String> {
+        self.shape().map(|shape| description::flag(&shape.columns))
+    }
+
+    /// The index of the `--table` that it follows.
+    pub(crate) fn statement(&self) -> Option<usize> {
+        self.shape()?.columns.statement
+    }
+
+    /// The evidence against the kind that the user has stated.
+    pub(crate) fn objection(&self) -> Option<&str> {
+        self.shape()?.columns.objection.as_deref()
+    }
+
+    pub(crate) fn has_row_per_level(&self) -> bool {
+        self.kind().is_some_and(|(_, layout)| layout.has_row_per_level())
     }
 
     fn shape(&self) -> Option<&Shape> {
@@ -163,7 +230,7 @@ impl Format {
     pub(crate) fn coarseness(&self) -> u64 {
         match self.kind() {
             Some((_, Layout::Candles)) => 2 + self.interval().map_or(0, |it| it.0),
-            Some((_, Layout::AggregateTrades | Layout::BookSnapshots)) => 1,
+            Some((_, layout)) if layout == Layout::AggregateTrades || layout.is_snapshots() => 1,
             _ => 0,
         }
     }
@@ -171,13 +238,12 @@ impl Format {
     /// Whether the rows may be in any order of time. Venues' own archives have a fixed order, so a jump back in
     /// time is damage there.
     pub(crate) fn allows_any_order(&self) -> bool {
-        matches!(
-            self.kind(),
-            Some(
-                (_, Layout::Candles | Layout::FundingRates)
-                    | (Publisher::Unknown | Publisher::Databento, Layout::Trades | Layout::Quotes)
-            )
-        )
+        let Some(Shape { columns, .. }) = self.shape() else { return false };
+        match columns.layout {
+            Layout::Candles | Layout::FundingRates => true,
+            Layout::BookChanges | Layout::Bands | Layout::Tickers => false,
+            _ => columns.publisher != Publisher::Tardis && !columns.has(Column::Id),
+        }
     }
 
     pub(crate) fn is_of_unknown_origin(&self) -> bool {
@@ -188,4 +254,27 @@ impl Format {
     pub(crate) fn is_utc_assumed(&self) -> bool {
         self.shape().is_some_and(|it| it.conventions.is_utc_assumed)
     }
+}
+
+/// Whether the table is in a vendor's own format, which says what its rows are.
+fn is_documented(columns: &Columns) -> bool {
+    match columns.publisher {
+        _ if columns.statement.is_some() || columns.has_order_ids() => false,
+        Publisher::Databento => true,
+        Publisher::Binance | Publisher::Tardis => !columns.has_header,
+        Publisher::Unknown => false,
+    }
+}
+
+/// Any word may look like a ticker, so only tables of unknown origin are named by one.
+fn symbol_in_path(input: &Input, is_of_unknown_origin: bool) -> Option<String> {
+    file_market::in_partition(input, Column::Symbol)
+        .or_else(|| file_market::TradingViewName::of(input).map(|name| name.symbol))
+        .or_else(|| input.names().find_map(in_name))
+        .or_else(|| in_folders(&input.path))
+        .or_else(|| input.names().find_map(ticker_in_name).filter(|_| is_of_unknown_origin))
+        .or_else(|| {
+            file_market::in_partition(input, Column::OtherSymbol)
+                .filter(|name| !file_market::is_market_word(name))
+        })
 }

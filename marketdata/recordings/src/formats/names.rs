@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 
 use super::columns::Columns;
-use super::file_market::{TradingViewName, is_of_futures};
+use super::file_market::{TradingViewName, in_partition, is_of_futures};
 use super::layout::{Column, Layout, Publisher};
+use super::number::is_missing;
 use super::row::{Name, UNKNOWN_VENUE};
 use super::table::Table;
 use crate::input::Input;
@@ -20,7 +21,8 @@ pub(super) struct Names {
     options: Options,
     /// The name of every row, apart from what its own cells say.
     common: Name,
-    /// By the cells of exchange and symbol, and by their normal form: the index in `all`, if it is selected.
+    has_columns: bool,
+    /// By the cells of venue, market and symbol, and by their normal form: the index in `all`, if it is selected.
     indices: BTreeMap<Vec<u8>, Option<usize>>,
     key: Vec<u8>,
 }
@@ -50,24 +52,36 @@ impl Names {
                 is_guessed,
             ),
         };
-        let common = Name {
+        let mut common = Name {
             venue: venue.into(),
             market: market.into(),
             symbol: symbol.clone().unwrap_or_default(),
             is_market_guessed,
         };
-        let all = symbol.map(|_| common.clone()).into_iter().collect();
-        Names { all, options: options.clone(), common, indices: BTreeMap::new(), key: Vec::new() }
+        if let Some(venue) = columns.venue.clone().or_else(|| in_partition(input, Column::Venue)) {
+            set_venue(&mut common, &venue, columns.publisher);
+        }
+        let has_columns = Column::MARKET.into_iter().any(|column| columns.has(column));
+        let all = if has_columns { Vec::new() } else { vec![common.clone()] };
+        Names {
+            all,
+            options: options.clone(),
+            common,
+            has_columns,
+            indices: BTreeMap::new(),
+            key: Vec::new(),
+        }
     }
 
     /// The index of the row's name, or `None` if its symbol is not selected.
     pub(super) fn of_row(&mut self, table: &Table) -> Result<Option<usize>> {
-        if !self.common.symbol.is_empty() {
+        if !self.has_columns {
             return Ok(Some(0));
         }
         self.key.clear();
-        for piece in [table.cell(Column::Exchange), b"\xff", table.cell(Column::Symbol)] {
-            self.key.extend_from_slice(piece);
+        for column in Column::MARKET {
+            self.key.extend_from_slice(table.cell(column));
+            self.key.push(0xff);
         }
         if let Some(index) = self.indices.get(&self.key) {
             return Ok(*index);
@@ -88,14 +102,15 @@ impl Names {
     }
 
     fn read(&self, table: &Table) -> Result<Name> {
-        let mut name = Name {
-            symbol: table.read(Column::Symbol, word)?.to_uppercase(),
-            ..self.common.clone()
-        };
-        if table.has(Column::Exchange) {
-            let exchange = table.read(Column::Exchange, word)?.to_lowercase();
-            let (venue, market) = tardis_market(&exchange);
-            (name.venue, name.market) = (venue.into(), market.into());
+        let mut name = self.common.clone();
+        if table.has(Column::Symbol) {
+            name.symbol = table.read(Column::Symbol, word)?.to_uppercase();
+        }
+        if !is_missing(table.cell(Column::Venue)) {
+            set_venue(&mut name, &table.read(Column::Venue, word)?, table.shape.columns.publisher);
+        }
+        if table.has(Column::Market) {
+            name.market = table.read(Column::Market, word)?.to_lowercase();
             name.is_market_guessed = false;
         }
         Ok(name)
@@ -118,25 +133,40 @@ fn word(cell: &[u8]) -> Result<String> {
 fn binance_market(columns: &Columns, symbol: &str, is_futures: Option<bool>) -> &'static str {
     let is_delivered_in_coin =
         symbol.split_once("USD_").is_some_and(|it| it.1 == "PERP" || it.1.starts_with('2'));
+    // Only the trades of spot have this column.
+    let has_best_match = columns.names.iter().any(|name| name.to_lowercase().ends_with("match"));
     match columns.layout {
         _ if is_delivered_in_coin => "coinm",
-        Layout::Trades | Layout::AggregateTrades if columns.has_best_match => "spot",
+        Layout::Trades | Layout::AggregateTrades if has_best_match => "spot",
         Layout::Candles if !is_futures.unwrap_or(columns.has_header) => "spot",
         _ => "usdm",
     }
 }
 
-/// Venue and market of one of Tardis' exchanges.
-fn tardis_market(exchange: &str) -> (&str, &str) {
-    match (exchange, exchange.rsplit_once('-')) {
+/// Sets the venue, and the market if the venue's name has it, as those of Tardis and of our own exports do.
+fn set_venue(name: &mut Name, written: &str, publisher: Publisher) {
+    let written = written.to_lowercase();
+    let is_tardis = publisher == Publisher::Tardis;
+    let (venue, market) = match (written.as_str(), written.rsplit_once('-')) {
         ("binance-futures", _) => ("binance", "usdm"),
         ("binance-delivery", _) => ("binance", "coinm"),
-        ("bitget-futures", _) => ("bitget", "mix"),
-        ("bitmex" | "bybit" | "cryptofacilities" | "deribit" | "hyperliquid", _) => {
-            (exchange, "futures")
+        (_, Some(("bitget" | "bitget-usdt" | "bitget-usdc" | "bitget-coin", "futures"))) => {
+            ("bitget", "mix")
+        }
+        (venue @ ("bitmex" | "bybit" | "cryptofacilities" | "deribit" | "hyperliquid"), _)
+            if is_tardis =>
+        {
+            (venue, "futures")
         }
         (_, Some((venue, "dm" | "derivatives"))) => (venue, "futures"),
-        (_, Some(both @ (_, "spot" | "futures" | "swap" | "options"))) => both,
-        _ => (exchange, "spot"),
-    }
+        (
+            _,
+            Some(both @ (_, "spot" | "futures" | "swap" | "options" | "usdm" | "coinm" | "dbn")),
+        ) => both,
+        (venue, _) if is_tardis => (venue, "spot"),
+        (venue, _) => return venue.clone_into(&mut name.venue),
+    };
+    name.venue = venue.to_owned();
+    name.market = market.to_owned();
+    name.is_market_guessed = false;
 }

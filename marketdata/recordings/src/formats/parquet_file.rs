@@ -1,4 +1,4 @@
-//! Parquet files, read a few pages at a time. Nested columns are ignored.
+//! Parquet files, read a few pages at a time. A list becomes text, as in JSON.
 
 use std::fs::File;
 
@@ -63,7 +63,15 @@ struct ColumnCursor {
     /// Parquet stores unsigned integers in the bits of signed ones.
     is_unsigned: bool,
     /// The cells of the current batch.
-    cells: ByteRecord,
+    cells: Cells,
+}
+
+struct Cells {
+    texts: ByteRecord,
+    /// The definition level of a value that is not null.
+    defined: i16,
+    /// The number of lists around each value.
+    depth: i16,
 }
 
 impl ParquetRecords {
@@ -73,16 +81,19 @@ impl ParquetRecords {
         let file = guarded(&name, || SerializedFileReader::new(file).map_err(unreadable))?;
         let described = file.metadata().file_metadata().schema_descr().columns().iter().enumerate();
         let columns = described.map(|(at, column)| {
-            let is_flat = column.max_rep_level() == 0 && column.max_def_level() <= 1;
             let is_unsigned =
                 matches!(column.converted_type(), ConvertedType::UINT_32 | ConvertedType::UINT_64);
             let cursor = ColumnCursor {
                 reader: None,
                 is_unsigned,
                 unit: unit(column),
-                cells: ByteRecord::new(),
+                cells: Cells {
+                    texts: ByteRecord::new(),
+                    defined: column.max_def_level(),
+                    depth: column.max_rep_level(),
+                },
             };
-            (is_flat && is_used(at)).then_some(cursor)
+            is_used(at).then_some(cursor)
         });
         Ok(ParquetRecords {
             columns: columns.collect(),
@@ -97,7 +108,8 @@ impl ParquetRecords {
 
     pub(super) fn names(&self) -> Vec<String> {
         let columns = self.file.metadata().file_metadata().schema_descr().columns();
-        columns.iter().map(|column| column.path().string()).collect()
+        let paths = columns.iter().map(|column| column.path().string());
+        paths.map(|path| path.replace(".list.element", "").replace(".list.item", "")).collect()
     }
 
     fn next_batch(&mut self) -> Result<bool> {
@@ -111,7 +123,7 @@ impl ParquetRecords {
         for column in self.columns.iter_mut().flatten() {
             column.decode(rows).map_err(unreadable)?;
             ensure!(
-                column.cells.len() == rows,
+                column.cells.texts.len() == rows,
                 "a column ends early: download or copy the file again"
             );
         }
@@ -141,7 +153,7 @@ impl Records for ParquetRecords {
         }
         record.clear();
         for column in &self.columns {
-            let cell = column.as_ref().and_then(|it| it.cells.get(self.batch.start));
+            let cell = column.as_ref().and_then(|it| it.cells.texts.get(self.batch.start));
             record.push_field(cell.unwrap_or_default());
         }
         self.batch.start += 1;
@@ -156,7 +168,7 @@ impl ColumnCursor {
             Unit::Decimal(_) => write_integer(cell, big_endian(bytes), unit),
             _ => cell.extend_from_slice(bytes),
         };
-        cells.clear();
+        cells.texts.clear();
         let Some(reader) = &mut self.reader else { return Ok(()) };
         match reader {
             ColumnReader::BoolColumnReader(it) => {
@@ -200,19 +212,31 @@ impl ColumnCursor {
 fn decode<T: DataType>(
     reader: &mut ColumnReaderImpl<T>,
     rows: usize,
-    cells: &mut ByteRecord,
+    cells: &mut Cells,
     write: impl Fn(&mut Vec<u8>, &T::T),
 ) -> Result<(), ParquetError> {
-    let (mut levels, mut values, mut cell) = (Vec::new(), Vec::new(), Vec::new());
-    let (read, ..) = reader.read_records(rows, Some(&mut levels), None, &mut values)?;
+    let mut definitions = Vec::new();
+    let mut repetitions = Vec::new();
+    let mut values = Vec::new();
+    let (.., count) =
+        reader.read_records(rows, Some(&mut definitions), Some(&mut repetitions), &mut values)?;
     let mut values = values.iter();
-    for at in 0..read {
-        cell.clear();
-        // A column that cannot be null has no levels.
-        if let Some(value) = (levels.get(at) != Some(&0)).then(|| values.next()).flatten() {
-            write(&mut cell, value);
+    let mut cell = Vec::new();
+    // The repetition level of a value is the number of lists that it continues. At 0, a row begins.
+    let continued = |at: usize| repetitions.get(at).copied().unwrap_or(0);
+    for at in 0..count {
+        // A column that cannot be null has no definition levels.
+        if definitions.get(at).is_none_or(|level| *level == cells.defined) {
+            cell.extend((continued(at)..cells.depth).map(|_| b'['));
+            values.next().into_iter().for_each(|value| write(&mut cell, value));
+            cell.extend((continued(at + 1)..cells.depth).map(|_| b']'));
         }
-        cells.push_field(&cell);
+        if continued(at + 1) == 0 {
+            cells.texts.push_field(&cell);
+            cell.clear();
+        } else {
+            cell.push(b',');
+        }
     }
     Ok(())
 }

@@ -16,6 +16,11 @@ pub(crate) trait Reader: Send {
     fn notes(&self) -> Notes {
         Notes::default()
     }
+
+    /// Returns why the rows so far must not be played, although each of them is valid.
+    fn rejection(&self) -> Option<String> {
+        None
+    }
 }
 
 /// Each kind of irregularity in a file, with the number of the first row that has it.

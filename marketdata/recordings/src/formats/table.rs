@@ -1,7 +1,6 @@
 //! The one reader of tables. It gives access to the cells of a row by their meaning, as times and numbers.
 
 use anyhow::{Context, Result, anyhow, ensure};
-use cli_support::escaped::Escaped;
 use csv::ByteRecord;
 use feed::time::MILLISECOND_NS;
 
@@ -9,14 +8,13 @@ use super::columns::Columns;
 use super::container::Container;
 use super::layout::{Column, Layout, Publisher};
 use super::number::{self, DecimalMark, is_missing};
-use super::records::{Records, bare};
+use super::records::{Records, bare, shown};
 use crate::date::{self, DateOrder, WrittenTime, Zone};
 use crate::input::Input;
 use crate::interval::Interval;
 use crate::time::{TIME_MAX, from_count};
 
 const HOUR_NS: u64 = 3_600_000 * MILLISECOND_NS;
-const SHOWN_CHARACTERS_MAX: usize = 40;
 /// Databento's price for "none".
 const UNDEFINED_PRICE: &[u8] = b"9223372036854775807";
 const NOT_A_TIME: &str =
@@ -57,7 +55,9 @@ pub(super) struct Table {
 
 impl Table {
     pub(super) fn open(input: &Input, shape: Shape) -> Result<Table> {
-        let records = shape.container.open(input, &shape.columns)?;
+        let columns = &shape.columns;
+        let is_read = |at| columns.labels.contains(&at) || columns.used().any(|used| used == at);
+        let records = shape.container.open(input, columns, &is_read)?;
         Ok(Table { shape, records, record: ByteRecord::new(), last: None })
     }
 
@@ -67,7 +67,7 @@ impl Table {
     }
 
     pub(super) fn has(&self, column: Column) -> bool {
-        self.shape.columns.position(column).is_some()
+        self.shape.columns.has(column)
     }
 
     /// Empty if the table has no such column.
@@ -79,15 +79,26 @@ impl Table {
         position.and_then(|at| self.record.get(at)).map_or(b"", bare)
     }
 
-    pub(super) fn read<T>(&self, column: Column, parse: impl Fn(&[u8]) -> Result<T>) -> Result<T> {
+    pub(super) fn read<T>(
+        &self,
+        column: Column,
+        parse: impl FnOnce(&[u8]) -> Result<T>,
+    ) -> Result<T> {
         self.read_at(self.shape.columns.position(column), parse)
     }
 
-    fn read_at<T>(&self, position: Option<usize>, parse: impl Fn(&[u8]) -> Result<T>) -> Result<T> {
+    fn read_at<T>(
+        &self,
+        position: Option<usize>,
+        parse: impl FnOnce(&[u8]) -> Result<T>,
+    ) -> Result<T> {
         parse(self.cell_at(position)).map_err(|error| {
-            let name = position.and_then(|at| self.shape.columns.names.get(at));
-            let name = name.filter(|it| !it.is_empty()).map_or("time", String::as_str);
-            let (name, cell) = (shown(name.as_bytes()), shown(self.cell_at(position)));
+            let position = position.unwrap_or_default();
+            let name = match self.shape.columns.names.get(position) {
+                Some(name) if !name.is_empty() => shown(name.as_bytes()),
+                _ => format!("column {}", position + 1),
+            };
+            let cell = shown(self.cell_at(Some(position)));
             anyhow!("{name} `{cell}`: {error}: {}", self.advice())
         })
     }
@@ -191,10 +202,4 @@ impl Table {
                 .map(WrittenTime::Utc)
         })
     }
-}
-
-/// The beginning of a cell, safe for terminals.
-pub(super) fn shown(cell: &[u8]) -> String {
-    let text: String = String::from_utf8_lossy(cell).chars().take(SHOWN_CHARACTERS_MAX).collect();
-    Escaped(&text).to_string()
 }

@@ -24,6 +24,17 @@ fn candles_are_the_same_in_every_binary_format() {
 }
 
 #[test]
+fn lists_of_levels_are_the_same_in_every_binary_format() {
+    let expected = [
+        "0: whole, Buy 1@9, Buy 2@8.5, Sell 3@10",
+        "60000: Buy 0@8.5, Buy 0@9, Sell 0@10, Sell 4@11",
+    ];
+    for name in ["lists.parquet", "objects.parquet", "lists.feather"] {
+        assert_eq!(given("BTCUSDT", sample(name)).described(), expected, "{name}");
+    }
+}
+
+#[test]
 fn a_typed_time_without_a_zone_gets_the_given_one() {
     for (name, first) in [("index.snappy.parquet", "-3600000.."), ("freqtrade.lz4.feather", "0..")]
     {

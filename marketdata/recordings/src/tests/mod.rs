@@ -10,6 +10,8 @@ mod folders;
 mod futures;
 mod gaps;
 mod hftbacktest;
+mod random_tables;
+mod recognition;
 mod tardis;
 mod ticks;
 mod vendors;
@@ -49,6 +51,11 @@ impl Fixture {
 
     fn symbol(mut self, symbol: &str) -> Fixture {
         self.options.symbols = vec![symbol.to_owned()];
+        self
+    }
+
+    fn table(mut self, statement: &str) -> Fixture {
+        self.options.tables.push(statement.parse().unwrap());
         self
     }
 

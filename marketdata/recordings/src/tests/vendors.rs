@@ -30,7 +30,7 @@ fn an_error_names_its_real_cause() {
                      a,2024-01-01 00:00,2,3,1,2\na,2024-01-01 00:01,2,3,1,2\nb,2024-01-01 00:00,3,3,1,2\n";
     let wide = format!("time,open,high,low,close{}\n{MS},2,3,1,2\n", ",more".repeat(50_000));
     for (text, cause) in [
-        (exchanges, "the exchanges `a` and `b` have candles for the same time"),
+        (exchanges, "`exchange` divides the rows: those of `a` and `b` cover the same time"),
         (&wide, "line 1 is longer than 65536 bytes"),
         (&format!(r#"{{"BTC": {ROWS}, "ETH": {ROWS}}}"#), "another list of rows follows"),
     ] {

@@ -66,6 +66,10 @@ const TABLES: &[&str] = &[
     "time,bids[0].price,bids[0].amount,asks[0].price,asks[0].amount,\
      bids[1].price,bids[1].amount,asks[1].price,asks[1].amount\n\
      1704067200,9,1,10,1,8,1,11,1\n1704067201,10,1,11,1,9,1,,\n",
+    "time,price,qty,type,exchange,coin\n1704067201,9,1,bid,a,x\n1704067201,10,1,ask,a,x\n\
+     1704067200,8,2,bid,a,x\n1704067200,11,2,ask,a,x\n",
+    "{\"time\":1704067200,\"bids\":[[9,1],[8,2]],\"asks\":[{\"px\":10,\"sz\":1}]}",
+    "1704067200,101,5,100,700,102,0.5,99,20\n",
 ];
 
 fn tables() -> Vec<Vec<u8>> {
@@ -85,6 +89,8 @@ fn binary_files() -> Vec<Vec<u8>> {
         "text.lz4.parquet",
         "freqtrade.lz4.feather",
         "symbols.zstd.feather",
+        "lists.parquet",
+        "lists.feather",
         "ohlcv.dbn",
         "mbo.dbn",
         "mbp-1.dbn"
