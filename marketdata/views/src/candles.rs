@@ -82,6 +82,24 @@ impl Ring {
         lacks_bars
     }
 
+    /// Merges the bars into those of a longer interval. A period that was evicted in part counts as evicted.
+    fn merged_into(&self, interval: Interval) -> Ring {
+        let mut ring = Ring::new(interval, self.bars.rows_max());
+        ring.evicted_earlier = self.evicted().map(|evicted| EvictedBar {
+            open_stamp: interval.open_time(evicted.open_stamp, 0),
+            ..evicted
+        });
+        for bar in self.bars.range(0..usize::MAX) {
+            match &mut ring.evicted_earlier {
+                Some(evicted) if evicted.open_stamp == interval.open_time(bar.open_stamp, 0) => {
+                    evicted.close = bar.close;
+                }
+                _ => ring.add(&bar),
+            }
+        }
+        ring
+    }
+
     pub(crate) const fn last_bar(&self) -> Option<Bar> {
         self.bars.last
     }
@@ -368,12 +386,26 @@ impl Candles {
         let Some(ring) = self.rings.get_mut(usize::from(interval)) else {
             return false;
         };
-        let is_aligned = ring.interval.open_time(bar.open_stamp, 0) == bar.open_stamp;
+        let is_aligned = ring.interval.fits_saved_bar(bar.open_stamp);
         let fits = is_aligned && (ring.bars.last.is_none() || bar.open_stamp >= ring.next_open);
         if fits {
             ring.push(bar);
         }
         fits
+    }
+
+    /// Replaces loaded bars of `3d` that begin on other days than Binance's. The daily bars have the same trades.
+    pub(crate) fn realign_three_days(&mut self) {
+        let is_misaligned = |bar: Bar| !Interval::Days3.opens_at(bar.open_stamp);
+        if self.ring(Interval::Days3).last_bar().is_some_and(is_misaligned) {
+            self.rings[Interval::Days3 as usize] =
+                self.ring(Interval::Days1).merged_into(Interval::Days3);
+        }
+        if let Some(Earlier::Past(past)) = &mut self.earlier {
+            Arc::make_mut(past).series.retain(|series| {
+                series.interval != Interval::Days3 || !series.bars.back().is_some_and(is_misaligned)
+            });
+        }
     }
 
     /// Sets a snapshot's evicted bar; false if there is no such interval.

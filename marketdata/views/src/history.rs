@@ -52,7 +52,7 @@ impl Instrument {
         [&self.candles].into_iter().chain(prices)
     }
 
-    fn all_candles_mut(&mut self) -> impl Iterator<Item = &mut Candles> {
+    pub(crate) fn all_candles_mut(&mut self) -> impl Iterator<Item = &mut Candles> {
         let prices = self.contract.iter_mut().flat_map(|contract| &mut contract.prices.0);
         [&mut self.candles].into_iter().chain(prices)
     }

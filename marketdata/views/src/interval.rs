@@ -7,8 +7,9 @@ use protocol::{MINUTE_NS, SECOND_NS, Stamp};
 const HOUR_NS: u64 = 60 * MINUTE_NS;
 const DAY_NS: u64 = 24 * HOUR_NS;
 
-/// The time from the last Monday of 1969 to 1970. Every fixed interval has a period that begins then.
+/// The time from the last Monday of 1969 to 1970. Every fixed interval but `3d` has a period that begins then.
 const MONDAY_SHIFT_NS: u64 = 3 * DAY_NS;
+const THREE_DAYS_SHIFT_NS: u64 = 2 * DAY_NS;
 
 const OFFSET_MINUTES_MAX: i32 = 24 * 60 - 1;
 
@@ -29,7 +30,7 @@ pub enum Interval {
     Hours8,
     Hours12,
     Days1,
-    /// Counted from 1970.
+    /// Counted from 2 January 1970, like Binance's.
     Days3,
     /// From Monday.
     Weeks1,
@@ -113,6 +114,16 @@ impl Interval {
         calendar.open(calendar.index(stamp))
     }
 
+    /// Whether a period begins at `stamp`, in UTC.
+    pub fn opens_at(self, stamp: Stamp) -> bool {
+        self.open_time(stamp, 0) == stamp
+    }
+
+    /// Whether a saved bar may begin at `stamp`. Up to version 0.7, those of `3d` began on other days.
+    pub(crate) fn fits_saved_bar(self, stamp: Stamp) -> bool {
+        self.opens_at(stamp) || (self == Interval::Days3 && stamp.0.is_multiple_of(3 * DAY_NS))
+    }
+
     /// Returns the start of the period after the one that contains `stamp`.
     pub fn next_open(self, stamp: Stamp, offset_minutes: i32) -> Stamp {
         let calendar = Calendar::new(self, offset_minutes);
@@ -165,7 +176,7 @@ impl Calendar {
 
     /// Number of the period that holds `stamp`.
     pub(crate) fn index(&self, stamp: Stamp) -> u64 {
-        let shifted = stamp.0.saturating_add(MONDAY_SHIFT_NS).saturating_add_signed(self.offset_ns);
+        let shifted = stamp.0.saturating_add(self.shift_ns()).saturating_add_signed(self.offset_ns);
         match self.interval.length_ns() {
             Some(length) => shifted / length,
             None => month_of_day((shifted / DAY_NS).cast_signed() - 3),
@@ -185,7 +196,12 @@ impl Calendar {
             None => u64::try_from(day_of_month(index) + 3).unwrap_or(0).saturating_mul(DAY_NS),
         };
         let local = shifted.saturating_add_signed(-self.offset_ns);
-        Stamp(local.saturating_sub(MONDAY_SHIFT_NS))
+        Stamp(local.saturating_sub(self.shift_ns()))
+    }
+
+    /// How long before 1970 the count of periods begins.
+    fn shift_ns(&self) -> u64 {
+        if self.interval == Interval::Days3 { THREE_DAYS_SHIFT_NS } else { MONDAY_SHIFT_NS }
     }
 }
 
@@ -211,7 +227,8 @@ mod tests {
         check(Seconds1, NEW_YEAR + 5, 0, NEW_YEAR + 5, NEW_YEAR + 6);
         check(Minutes1, 1_672_515_799, 0, 1_672_515_780, 1_672_515_840);
         check(Hours12, NEW_YEAR - 1, 0, NEW_YEAR - 43_200, NEW_YEAR);
-        check(Days3, 3 * day - 1, 0, 0, 3 * day);
+        let august_2024 = 19_936 * day;
+        check(Days3, august_2024 + 3 * day - 1, 0, august_2024, august_2024 + 3 * day);
         check(Weeks1, NEW_YEAR + day - 1, 0, NEW_YEAR - 6 * day, NEW_YEAR + day);
         check(Weeks1, 1_499_040_000, 0, 1_499_040_000, 1_499_644_800);
         check(Months1, NEW_YEAR + 30 * day, 0, NEW_YEAR, NEW_YEAR + 31 * day);

@@ -185,6 +185,9 @@ impl Market {
             return Err(LoadError::Inconsistent { offset: 0 });
         }
         market.complete_stops();
+        for instrument in &mut market.instruments {
+            instrument.all_candles_mut().for_each(Candles::realign_three_days);
+        }
         Ok(market)
     }
 }

@@ -64,7 +64,7 @@ impl PastCandles {
     /// Returns false and changes nothing unless the bar begins with a later period of the last series.
     pub(crate) fn restore_bar(&mut self, bar: Bar) -> bool {
         let Some(series) = self.series.last_mut() else { return false };
-        let is_aligned = series.interval.open_time(bar.open_stamp, 0) == bar.open_stamp;
+        let is_aligned = series.interval.fits_saved_bar(bar.open_stamp);
         let is_later = series.bars.back().is_none_or(|last| last.open_stamp < bar.open_stamp);
         let fits = is_aligned && is_later && bar.open_stamp < series.until;
         if fits {

@@ -144,3 +144,29 @@ fn a_gap_in_a_recorded_past_has_no_candles() {
     let found: Vec<_> = candles.iter().map(|it| (it.open_stamp, it.close.0)).collect();
     assert_eq!(found, [(0, 5), (1, 5), (60, 7), (61, 7), (62, 7)].map(|it| (minute(it.0), it.1)));
 }
+
+#[test]
+fn saved_candles_of_three_days_move_to_binances_days() {
+    let steps = source_trades(3, 200, 2 * DAY_NS);
+    let now = steps[199].stamp;
+    let whole = having(&steps, UNLIMITED);
+    let source = &views(&whole).candles;
+    let days = Vec::from_iter(source.bars_from(Interval::Days1, Stamp(0)));
+    let old_open = |bar: &Bar| Stamp(bar.open_stamp.0 / (3 * DAY_NS) * (3 * DAY_NS));
+    let expected = source.candles(Interval::Days3, None, None, 999, now, 0);
+    for kept in [7, 8, 9, 999] {
+        let history = History { candles: kept, ..UNLIMITED };
+        let mut old = market(history);
+        let candles = &mut old.instruments[0].candles;
+        for period in days.chunk_by(|day, next| old_open(day) == old_open(next)) {
+            let merged = Bar::merged(period.iter().copied()).unwrap();
+            let bar = Bar { open_stamp: old_open(&merged), ..merged };
+            assert!(candles.restore_bar(Interval::Days3 as u8, bar));
+            assert!(period.iter().all(|day| candles.restore_bar(Interval::Days1 as u8, *day)));
+        }
+        let loaded = Market::load(&old.save(), &Default::default(), history).unwrap();
+        let found = views(&loaded).candles.candles(Interval::Days3, None, None, 999, now, 0);
+        assert!(found.len() >= 2 && expected.ends_with(&found), "{kept}");
+        assert_eq!(found.len() == expected.len(), kept == 999);
+    }
+}
