@@ -15,11 +15,11 @@ use gateway::Apis;
 use gateway_core::options::Time;
 use gateway_core::state::limits::Limits;
 use gateway_core::state::link::OrderBookSource;
-use gateway_core::state::views::CandleState;
 use gateway_core::state::{EventLogError, SharedState, ViewCore};
 use gateway_core::{Gateway, Options, Role, SocketCounter, WakeSignal};
 use gateway_faults::{Faults, OrderLatency, VenueNames};
 use inspect::fault_hits;
+use marketdata::CandleState;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use node_link::{EventLog, FeedLog, NodeLink, SlotLink};
@@ -428,7 +428,7 @@ impl GatewayThread {
     /// Replaces the history of a mirrored symbol.
     pub(super) fn set_past(&self, symbol: &str, past: CandleState) {
         if let Some(gateway) = self.gateway.upgrade() {
-            gateway.views().views.set_past(symbol, past);
+            gateway.views().set_past(symbol, past);
         }
     }
 

@@ -13,9 +13,8 @@ use config::generated::Prices;
 use config::{Config, Instrument, Source};
 use feed::update::{Detail, Listing};
 use gateway_core::options::Time;
-use gateway_core::state::views::CandleState;
 use inspect::point_in_time::utc;
-use marketdata::{ContractPast, Past, PastLimits};
+use marketdata::{CandleState, ContractPast, Past, PastLimits};
 use mirror::{MirrorStatus, Rounds};
 use node::offline::Folder;
 use protocol::instrument::Symbol;
@@ -144,7 +143,12 @@ impl Sources {
             first_time = replay.span.0;
             contract_pasts = replay.contract_pasts;
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
-            replay.pasts.into_iter().map(Ok).enumerate().try_for_each(|past| sender.send(past))?;
+            replay
+                .pasts
+                .into_iter()
+                .map(CandleState::from)
+                .enumerate()
+                .try_for_each(|past| sender.send(past))?;
             (rounds, span) = (Some(replay.rounds), Some(replay.span));
             (recording, first_marks) = (Some(replay.recording), replay.first_marks);
             replay.listings

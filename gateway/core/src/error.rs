@@ -198,7 +198,7 @@ impl ApiError {
             -1008,
             "The mirror has not got its venue's candles yet. Please try again.",
         );
-        let advice = "start the bot when /readyz no longer lists them. The exchange's log says if the download fails";
+        let advice = "repeat the request, or mirror fewer symbols. /readyz and the exchange's log say if the download fails";
         ApiError { advice: Some(advice.into()), ..error }
     }
 

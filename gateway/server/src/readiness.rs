@@ -6,7 +6,7 @@ use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::host::ReportState;
 use gateway_core::state::venues::Venues;
-use gateway_core::state::views::{MissingCandles, Views};
+use gateway_core::state::views::Views;
 use gateway_core::state::{Host, NodeFaults, NodeState, Staleness, history_storage};
 use gateway_core::wire::http::json;
 use gateway_faults::Faults;
@@ -188,13 +188,15 @@ impl Problems {
     /// A venue that cannot be reached must not keep the node out of service.
     fn of_candles(&mut self, views: &Views) {
         for (symbol, missing) in &views.missing_candles {
-            match missing {
-                MissingCandles::Loading => self
-                    .errors
-                    .push(format!("starting: the candles of {symbol} are being downloaded")),
-                MissingCandles::Failed => self
-                    .warnings
-                    .push(format!("mirror: {symbol} has no candles, because their download fails")),
+            if missing.is_starting {
+                self.errors.push(format!("starting: the candles of {symbol} are being downloaded"));
+            } else if !missing.failing.is_empty() {
+                let intervals =
+                    Vec::from_iter(missing.failing.iter().map(|interval| interval.as_str()));
+                self.warnings.push(format!(
+                    "mirror: {symbol} has no candles of {}, because their download fails",
+                    intervals.join(", ")
+                ));
             }
         }
     }

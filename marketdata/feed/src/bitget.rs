@@ -173,8 +173,8 @@ impl Venue for Bitget {
         Limits {
             symbols_per_connection: SYMBOLS_PER_CONNECTION,
             connection_age_ns: CONNECTION_AGE_NS,
-            // Snapshots come in the stream.
-            weight: 600,
+            // Bitget allows an IP address 6,000 requests a minute, which spot and futures share.
+            weight: 3_000,
             weight_window_ns: 60 * SECOND_NS,
             // Bitget allows 20. The rest is room for requests that are delayed on their way.
             requests_per_second: Some(15),

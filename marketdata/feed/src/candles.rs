@@ -20,17 +20,55 @@ pub struct CandleRequest {
     pub rows_max: usize,
 }
 
+/// The request for one page of a download.
+#[derive(Debug)]
+pub(crate) struct PageRequest {
+    /// The index among the symbols of its market.
+    pub(crate) symbol: usize,
+    pub(crate) interval: Interval,
+    pub(crate) url: String,
+    pub(crate) weight: u32,
+    /// Whether it asks for the candles before the known ones, and not for the newest.
+    pub(crate) is_older: bool,
+    /// Whether a client waits for it.
+    pub(crate) is_awaited: bool,
+    pub(crate) time: Stamp,
+}
+
+/// The candles of one response.
+#[derive(Debug)]
+pub struct Page {
+    pub bars: Vec<Bar>,
+    /// The number of rows, invalid ones included.
+    pub rows: usize,
+}
+
+/// Why a page is missing, with the cause in words.
+#[derive(Debug)]
+pub(crate) enum PageError {
+    /// The venue does not serve these candles.
+    Rejected(String),
+    /// The next attempt may well succeed.
+    Temporary(String),
+    Lasting(String),
+}
+
 /// Parses a response, and converts it to the units of a listing with this multiplier.
 ///
 /// Binance sends a list of rows. Bitget wraps it in `data`, ends each row with the quote volume, and has no
 /// trade counts and no taker volumes.
-pub fn parse(body: &[u8], multiplier: u64) -> Result<Vec<Bar>, &'static str> {
+pub fn parse(body: &[u8], multiplier: u64) -> Result<Page, &'static str> {
     let response: Value = serde_json::from_slice(body).map_err(|_| "the response is not JSON")?;
     let rows = response.get("data").unwrap_or(&response).as_array();
     let rows = rows.ok_or("the response is not a list of candles")?;
     let is_binance = response.is_array();
-    let bars = rows.iter().map(|row| bar(row.as_array()?, is_binance, multiplier.into()));
-    bars.collect::<Option<_>>().ok_or("the response has an invalid candle")
+    let bars = Vec::from_iter(
+        rows.iter().filter_map(|row| bar(row.as_array()?, is_binance, multiplier.into())),
+    );
+    if bars.is_empty() && !rows.is_empty() {
+        return Err("the response has no valid candle");
+    }
+    Ok(Page { bars, rows: rows.len() })
 }
 
 fn bar(row: &[Value], is_binance: bool, multiplier: u128) -> Option<Bar> {
@@ -99,7 +137,7 @@ mod tests {
 
     /// Returns open, close, volume, quote volume and taker buy volume of the only candle.
     fn parsed(body: &str, multiplier: u64) -> Result<[Amount; 5], &'static str> {
-        let [bar] = parse(body.as_bytes(), multiplier)?[..] else { panic!("not one candle") };
+        let [bar] = parse(body.as_bytes(), multiplier)?.bars[..] else { panic!("not one candle") };
         assert_eq!(bar.open_stamp, Stamp(1_700_000_040_000_000_000));
         let [open, close] = [bar.open, bar.close].map(|price| Amount(price.0.into()));
         Ok([open, close, bar.volume, bar.quote, bar.taker_buy_volume])
@@ -120,6 +158,13 @@ mod tests {
             let expected = expected.map(|text| Amount::parse(text).unwrap());
             assert_eq!(parsed(body, multiplier), Ok(expected), "{body}");
         }
+    }
+
+    #[test]
+    fn an_invalid_row_costs_only_itself() {
+        let body = br#"{"data":[["0","0","0","0","0","0","0"],["60000","2","4","1","3","5","9"]]}"#;
+        let page = parse(body, 1).unwrap();
+        assert_eq!((page.bars.len(), page.rows), (1, 2));
     }
 
     #[test]

@@ -9,6 +9,7 @@ pub mod binance;
 pub mod bitget;
 pub mod book;
 pub mod budget;
+mod candle_download;
 pub mod candles;
 pub mod decimal;
 pub mod description;

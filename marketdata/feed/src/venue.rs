@@ -134,7 +134,7 @@ pub struct Limits {
     /// Weight of requests that may be spent in `weight_window_ns`, over all connections.
     pub weight: u32,
     pub weight_window_ns: u64,
-    /// Requests that may be sent in a second, if the venue limits them.
+    /// Requests that may be sent to one route in a second, if the venue limits them.
     pub requests_per_second: Option<u32>,
     /// Messages a client may send in a second.
     pub texts_per_second: u32,

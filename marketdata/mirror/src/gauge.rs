@@ -82,6 +82,10 @@ impl Gauge {
         self.metrics.symbol
     }
 
+    pub(crate) fn is_following(&self) -> bool {
+        self.metrics.withdrawn.is_none()
+    }
+
     pub(crate) fn metrics(&mut self, now: Stamp) -> Fidelity {
         self.pass_time(now);
         let delay_ns = [50u8, 90, 99, 100].map(|it| self.delays.value_at_percentile(it.into()));

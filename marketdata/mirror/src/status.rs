@@ -82,6 +82,10 @@ impl MirrorStatus {
         self.gauges.iter().map(|gauge| lock(gauge).metrics(now)).collect()
     }
 
+    pub fn is_following(&self, listing: usize) -> bool {
+        self.gauges.get(listing).is_some_and(|gauge| lock(gauge).is_following())
+    }
+
     /// Passes on what the venue says about a listing. Without a definition, an earlier one is still applied.
     pub fn set_venue_rules(&self, listing: usize, rules: VenueRules) {
         if let Some(it) = lock(&self.venue_rules).get_mut(listing) {

@@ -202,6 +202,21 @@ impl Candles {
         }
     }
 
+    /// Returns the interval in UTC of which [`Candles::candles`] makes its result, and the time from which it needs
+    /// that. `None` if no period is selected.
+    pub fn needed(
+        &self,
+        interval: Interval,
+        span: (Option<Stamp>, Option<Stamp>),
+        limit: usize,
+        now: Stamp,
+        offset_minutes: i32,
+    ) -> Option<(Interval, Stamp)> {
+        let selection = self.select(interval, span, limit, now, offset_minutes);
+        let (from, _) = selection.periods(0).span()?;
+        Some((selection.calendar.source(), from))
+    }
+
     /// Returns the newest candle as of `now`, if there is any.
     pub fn current(&self, interval: Interval, now: Stamp, offset_minutes: i32) -> Option<Candle> {
         self.candles(interval, None, None, 1, now, offset_minutes).pop()
@@ -228,6 +243,11 @@ impl Candles {
     /// Makes `past` the source of all candles before its end. The bars of that time are dropped, so that no
     /// trade counts twice. The bars of later trades are rebuilt from those of one second.
     pub(crate) fn set_past(&mut self, past: Arc<PastCandles>) {
+        // Further series of a venue may come when the seconds since their end are no longer all kept.
+        if self.past().is_some_and(|known| known.is_of_venue() && known.end == past.end) {
+            self.earlier = Some(Earlier::Past(past));
+            return;
+        }
         let from = Interval::Seconds1.open_time(past.end, 0);
         let seconds = self.ring(Interval::Seconds1).bars.range(0..usize::MAX);
         let seconds: Vec<Bar> = seconds.filter(|bar| bar.open_stamp >= from).collect();

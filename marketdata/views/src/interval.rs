@@ -119,6 +119,11 @@ impl Interval {
         self.open_time(stamp, 0) == stamp
     }
 
+    /// Whether each period consists of whole periods of `finer`, in UTC.
+    pub fn is_tiled_by(self, finer: Interval) -> bool {
+        Calendar::new(self, 0).is_tiled_by(finer)
+    }
+
     /// Whether a saved bar may begin at `stamp`. Up to version 0.7, those of `3d` began on other days.
     pub(crate) fn fits_saved_bar(self, stamp: Stamp) -> bool {
         self.opens_at(stamp) || (self == Interval::Days3 && stamp.0.is_multiple_of(3 * DAY_NS))

@@ -23,6 +23,7 @@ mod history;
 mod interval;
 mod market;
 pub mod mirror;
+mod missing_candles;
 pub mod names;
 mod obi;
 mod older;
@@ -60,6 +61,7 @@ pub use feed::{
 pub use feed_updates::{FeedCursor, FeedUpdate, NO_FEED_WRITER, UpdateDetails};
 pub use interval::Interval;
 pub use market::{Instrument, Market};
+pub use missing_candles::{CandleState, MissingCandles, WantedCandles};
 pub use obi::{Imbalance, OBI_LEVELS, RATIO_DECIMALS, Ratio};
 pub use older::CandlePage;
 pub use past::{Past, PastBuilder, PastLimits};

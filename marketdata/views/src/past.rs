@@ -46,14 +46,11 @@ pub(crate) struct Series {
 }
 
 impl Past {
-    /// Builds a history up to `end` from a venue's candles, which must be sorted by time.
+    /// Builds a history up to `end` from a venue's candles, which must be sorted by time and begin with their periods.
     ///
     /// The intervals were requested at different moments, so their open candles disagree. Only that of the
-    /// shortest interval is used. An interval whose periods differ from ours is ignored.
+    /// shortest interval is used.
     pub fn of_candles(mut intervals: Vec<(Interval, Vec<Bar>)>, end: Stamp) -> Past {
-        intervals.retain(|(interval, bars)| {
-            bars.iter().all(|bar| interval.open_time(bar.open_stamp, 0) == bar.open_stamp)
-        });
         intervals.sort_by_key(|(interval, _)| core::cmp::Reverse(*interval));
         let shortest = intervals.iter().rfind(|it| !it.1.is_empty()).map(|it| it.0);
         let series = intervals.into_iter().filter_map(|(interval, mut bars)| {

@@ -266,6 +266,7 @@ fn respond(
         panic!("{method} has no history")
     };
     match recall(&core.views, &call) {
+        Ok(HistoryResponse::AwaitsCandles) => panic!("nothing is mirrored"),
         Ok(HistoryResponse::Complete(text)) => (text, false),
         Ok(HistoryResponse::Older(older)) => {
             (older(tables.unwrap()).unwrap_or_else(|error| error.body()), true)

@@ -15,6 +15,8 @@ pub enum HistoryResponse {
     Complete(String),
     /// The result needs older rows.
     Older(Older),
+    /// The result needs candles that a mirror is still downloading.
+    AwaitsCandles,
 }
 
 /// Builds the response from the history store and the rows that it has captured from the views.

@@ -4,7 +4,7 @@
 //! connection's messages. So a client cannot tell that two threads serve it.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
@@ -32,6 +32,10 @@ use binance_streams::{ListenKeyAction, ListenKeyRequest};
 /// The most queries that wait for the view thread. Further ones get -1008.
 const QUERIES_MAX: usize = 65_536;
 
+/// How long a query waits for a mirror's candles, and how many may wait. Common clients give up after ten seconds.
+const CANDLES_TIMEOUT: Duration = Duration::from_secs(8);
+const CANDLE_QUERIES_MAX: usize = 1_024;
+
 /// For this long after an order, its thread runs no query for market data inline.
 const TRADING_FOR: Duration = Duration::from_secs(1);
 
@@ -49,6 +53,8 @@ struct Query {
     scope: LimitScope,
     /// The copy of the views that a `lag` fault rule has selected.
     stale: Option<u64>,
+    /// When it began to wait for a mirror's candles.
+    waits_since: Option<Instant>,
     reply: Reply,
     used: RateLimitUsage,
 }
@@ -57,6 +63,7 @@ struct Query {
 enum Outcome {
     Complete(String),
     Older(Older),
+    AwaitsCandles,
     Rows(Rows),
     Blocking(Blocking),
 }
@@ -98,6 +105,7 @@ pub(crate) fn submit(
         is_socket,
         scope: api.table.scope,
         stale,
+        waits_since: None,
         reply: reply(),
         used,
     };
@@ -200,6 +208,9 @@ impl Query {
         self.note_read_prices(core);
         let outcome =
             self.run_on_stale_views(core).unwrap_or_else(|| self.run(&core.shared, &core.views));
+        if matches!(outcome, Ok(Outcome::AwaitsCandles)) && self.may_wait(core) {
+            return self.wait_for_candles(core);
+        }
         let Query { endpoint, params, now, caller, mut reply, used, .. } = self;
         match (outcome, &core.shared.history) {
             (Ok(Outcome::Complete(body)), _) => reply.send(ApiResponse { result: Ok(body), used }),
@@ -221,6 +232,9 @@ impl Query {
             }
             (Ok(Outcome::Older(_)), None) => {
                 reply.send(ApiResponse { result: Err(ApiError::busy()), used })
+            }
+            (Ok(Outcome::AwaitsCandles), _) => {
+                reply.send(ApiResponse { result: Err(ApiError::missing_candles()), used })
             }
             (Err(error), _) => {
                 if let Some(caller) =
@@ -267,28 +281,22 @@ impl Query {
         }
     }
 
-    /// A bot loads its candles once, and would keep a short history.
-    fn asks_for_missing_candles(&self, views: &Views) -> bool {
-        let is_for_candles = matches!(
-            self.endpoint.method,
-            Method::Klines
-                | Method::UiKlines
-                | Method::ContinuousKlines
-                | Method::MarkPriceKlines
-                | Method::IndexPriceKlines
-        );
-        if !is_for_candles || views.missing_candles.is_empty() {
-            return false;
-        }
-        let symbol = self.params.get("symbol").or(self.params.get("pair")).unwrap_or_default();
-        let instrument = self.instrument(views, &symbol.to_uppercase());
-        instrument.is_some_and(|instrument| views.missing_candles.contains_key(instrument.symbol()))
+    fn may_wait(&self, core: &ViewCore) -> bool {
+        self.waits_since.is_none_or(|since| since.elapsed() < CANDLES_TIMEOUT)
+            && core.awaiting_candles.len() < CANDLE_QUERIES_MAX
+            && !core.shared.is_draining()
+    }
+
+    fn wait_for_candles(mut self, core: &mut ViewCore) {
+        self.waits_since.get_or_insert_with(Instant::now);
+        let_others_pass(&mut self.reply);
+        core.awaiting_candles.push(Box::new(move |core| {
+            self.now = core.now();
+            self.respond(core);
+        }));
     }
 
     fn run(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
-        if self.asks_for_missing_candles(views) {
-            return Err(ApiError::missing_candles());
-        }
         read_checked(|| self.run_handler(shared, views))?
     }
 
@@ -300,6 +308,7 @@ impl Query {
             Handler::History(query) => match query(views, call)? {
                 HistoryResponse::Complete(body) => Outcome::Complete(body),
                 HistoryResponse::Older(older) => Outcome::Older(older),
+                HistoryResponse::AwaitsCandles => Outcome::AwaitsCandles,
             },
             Handler::Rows(query) => Outcome::Rows(query(views, call)?),
             Handler::Blocking(query) | Handler::Snapshot(query) => {

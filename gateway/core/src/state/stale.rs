@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::mem::swap;
 
 use accounts::Accounts;
-use marketdata::Market;
 use marketdata::orders::OrderBooks;
+use marketdata::{Market, Past};
 use protocol::event::CommandBegan;
 use protocol::{Event, Stamp};
 
@@ -68,6 +68,13 @@ impl StaleViews {
             swap(&mut copy.accounts, &mut views.accounts);
             swap(&mut copy.market, &mut views.market);
             swap(&mut copy.order_books, &mut views.order_books);
+        }
+    }
+
+    /// A mirror's history is in no event, so the copies would never get it.
+    pub(super) fn set_past(&mut self, symbol: &str, past: &Past) {
+        for copy in self.copies.values_mut() {
+            copy.market.set_past(symbol, past.clone());
         }
     }
 

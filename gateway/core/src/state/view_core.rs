@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::thread;
 
+use marketdata::CandleState;
 use marketdata::orders::OrderBooks;
 use parking_lot::Mutex;
 use protocol::{FeedEvent, InstrumentId, Sequence, Stamp};
@@ -53,6 +54,8 @@ pub struct ViewCore {
     pub feed_link: Option<Box<dyn FeedLink>>,
     /// `None` if the order-by-order books are always kept.
     pub order_book_source: Option<Arc<OrderBookSource>>,
+    /// The queries that wait for a mirror's candles. They run again when some arrive, and once a second.
+    pub awaiting_candles: Vec<Job<ViewCore>>,
     link: Box<dyn EventLink>,
     /// The end of the events that are all applied, and of those that are being applied.
     position: u64,
@@ -96,6 +99,7 @@ impl ViewCore {
             checkpoints: BTreeMap::new(),
             feed_link: None,
             order_book_source: None,
+            awaiting_candles: Vec::new(),
             link,
             position,
             target: position,
@@ -274,6 +278,7 @@ impl ViewCore {
             return;
         }
         history_files::begin_round();
+        self.retry_candle_queries();
         self.log_wrong_order_books();
         if self.market_data_publishers.each().any(|mut publisher| publisher.uses_order_books()) {
             self.with_order_books(Box::new(|_| {}));
@@ -284,6 +289,21 @@ impl ViewCore {
             info!(
                 "the order-by-order books are unused, and are dropped until a client asks for one"
             );
+        }
+    }
+
+    /// Replaces the history of a mirrored symbol.
+    pub fn set_past(&mut self, symbol: &str, state: CandleState) {
+        if let Some(past) = &state.past {
+            self.stale_views.lock().set_past(symbol, past);
+        }
+        self.views.set_past(symbol, state);
+        self.retry_candle_queries();
+    }
+
+    fn retry_candle_queries(&mut self) {
+        for job in self.awaiting_candles.drain(..) {
+            self.queue.push(self.queue.readable(), job);
         }
     }
 

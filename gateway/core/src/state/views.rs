@@ -10,7 +10,7 @@ use accounts::limits::{OrderCounts, Rules};
 use accounts::{Accounts, Kept};
 use history_files::SavedFiles;
 use marketdata::orders::OrderBooks;
-use marketdata::{History, Market, Past};
+use marketdata::{CandleState, History, Market, MissingCandles};
 use protocol::event::CommandBegan;
 use protocol::ids::SECOND_NS;
 use protocol::saved::LoadError;
@@ -27,17 +27,6 @@ use crate::options::Options;
 
 /// "Not found" is final this long after a request's `recvWindow` has ended.
 const FINAL_AFTER_NS: u64 = 2 * SECOND_NS;
-
-/// Why a live mirror does not have its venue's candles.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MissingCandles {
-    Loading,
-    /// The download is being retried.
-    Failed,
-}
-
-/// The history of a mirror, if it has one yet.
-pub type CandleState = Result<Past, MissingCandles>;
 
 /// The read models from which queries and market data are served.
 pub struct Views {
@@ -120,12 +109,13 @@ impl Views {
     }
 
     pub fn set_past(&mut self, symbol: &str, state: CandleState) {
-        match state {
-            Ok(past) => {
-                self.missing_candles.remove(symbol);
-                self.market.set_past(symbol, past);
-            }
-            Err(missing) => _ = self.missing_candles.insert(symbol.to_owned(), missing),
+        if let Some(past) = state.past {
+            self.market.set_past(symbol, past);
+        }
+        if state.missing.before.is_empty() {
+            self.missing_candles.remove(symbol);
+        } else {
+            self.missing_candles.insert(symbol.to_owned(), state.missing);
         }
     }
 

@@ -1,171 +1,123 @@
 //! Downloads the candle history of a venue's symbols, within a share of the venue's request weight.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::time::Duration;
+use futures_util::StreamExt;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use marketdata::CandleState;
+use protocol::{MILLISECOND_NS, SECOND_NS, Stamp};
 
-use futures_util::future::try_join_all;
-use marketdata::{Bar, Interval, Past};
-use protocol::{MILLISECOND_NS, MINUTE_NS, Stamp};
-
-use super::clock::now_ns;
+use super::clock::{now_ns, sleep_until_ns};
+use super::error::Error;
 use super::http::Response;
 use super::net::Net;
-use super::options::FeedOptions;
+use super::options::{FeedOptions, Market};
 use super::rest::{BlockedHosts, RestClient};
-use crate::candles::{CandleRequest, parse};
+use crate::candle_download::CandleDownload;
+use crate::candles::{Page, PageError, parse};
 use crate::update::Listing;
-use crate::venue::Venue;
 
-/// The number of candles to get of each interval: as many as one `klines` request returns.
-const CANDLES: usize = 1_000;
-/// The number of one-minute candles: the longest window of a ticker is seven days.
-const MINUTES: usize = 7 * 24 * 60 + 2;
-/// The most requests for one interval of one symbol.
-const PAGES_MAX: usize = 12;
 /// A symbol takes about 28 requests, and a distant venue a quarter of a second for each.
 const REQUESTS_MAX: usize = 16;
-/// A page that fails is requested this often in all.
-const PAGE_TRIES: u32 = 3;
-/// If the venue asks for a longer pause, the start does not wait for it.
+/// If the venue asks for a longer pause, clients do not wait for it.
 const RETRY_AFTER_MAX_S: u64 = 5;
-const RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// Up to this age, one request for seconds and one for minutes bring a history up to date.
-const UPDATE_AGE_MAX_NS: u64 = 10 * MINUTE_NS;
+/// How soon a waiting client, free weight or a due retry is noticed.
+const POLL_INTERVAL_NS: u64 = 20 * MILLISECOND_NS;
 
-/// The client for one market of a venue.
-pub struct CandleClient {
-    venue: Arc<dyn Venue>,
+/// The receiver of a download. Each method gets the index of a listing.
+pub trait CandleListener {
+    /// Whether the mirror follows its source, and so gets all trades from now on.
+    fn is_following(&self, listing: usize) -> bool;
+
+    /// A complete state is the listing's last one.
+    fn publish(&self, listing: usize, state: CandleState, is_complete: bool);
+
+    fn warn(&self, listing: usize, warning: &str);
+}
+
+/// Returns when all histories are complete. `listings` must be in the order of the options.
+pub async fn download(
+    options: &FeedOptions,
+    net: &Net,
+    listings: &[Listing],
+    listener: &dyn CandleListener,
+) {
+    let blocked = BlockedHosts::default();
+    let mut downloads = Vec::new();
+    let mut first = 0;
+    for market in &options.markets {
+        let rest = RestClient::new(net.clone(), blocked.clone(), options.http, &*market.venue)
+            .in_background()
+            .with_requests_max(REQUESTS_MAX);
+        downloads.push(download_market(market, rest, listings, first, listener));
+        first += market.symbols.len();
+    }
+    join_all(downloads).await;
+}
+
+/// `first` is the index of the market's first listing.
+async fn download_market(
+    market: &Market,
     rest: RestClient,
-}
-
-/// The candles of one symbol that have been downloaded.
-#[derive(Debug, Default)]
-pub struct CandleHistory {
-    intervals: BTreeMap<Interval, BTreeMap<Stamp, Bar>>,
-    /// When the last complete download began; 0 before the first.
-    downloaded_ns: u64,
-}
-
-impl CandleClient {
-    /// Returns a client for each market of the options, in their order.
-    pub fn of_markets(options: &FeedOptions, net: &Net) -> Vec<CandleClient> {
-        let blocked = BlockedHosts::default();
-        let clients = options.markets.iter().map(|market| {
-            let rest = RestClient::new(net.clone(), blocked.clone(), options.http, &*market.venue)
-                .in_background()
-                .with_requests_max(REQUESTS_MAX);
-            CandleClient { venue: Arc::clone(&market.venue), rest }
+    listings: &[Listing],
+    first: usize,
+    listener: &dyn CandleListener,
+) {
+    let mut download = CandleDownload::new(&*market.venue, &market.symbols);
+    let mut incomplete = Vec::from_iter(0..market.symbols.len());
+    let mut in_flight = FuturesUnordered::new();
+    // After a burst, a client's request would have to wait for the next second.
+    let spacing_ns =
+        market.venue.limits().requests_per_second.map_or(0, |rate| SECOND_NS / u64::from(rate));
+    let mut next_send_ns = 0;
+    while !incomplete.is_empty() {
+        let now = Stamp(now_ns());
+        incomplete.retain(|&symbol| {
+            if let Some(state) =
+                download.poll_state(symbol, listener.is_following(first + symbol), now)
+            {
+                listener.publish(first + symbol, state, download.is_complete(symbol));
+            }
+            !download.is_complete(symbol)
         });
-        clients.collect()
-    }
-
-    /// Downloads the candles that `history` lacks. A page that keeps failing ends it.
-    pub async fn update(
-        &self,
-        listing: &Listing,
-        history: &mut CandleHistory,
-    ) -> Result<(), String> {
-        let began_ns = now_ns();
-        let is_recent = began_ns.saturating_sub(history.downloaded_ns) < UPDATE_AGE_MAX_NS;
-        let download = async |interval, count| {
-            Ok::<_, String>((interval, self.download(listing, interval, count).await?))
-        };
-        let mut downloaded = Vec::new();
-        if !is_recent {
-            let all = Interval::ALL.into_iter().filter(|it| *it != Interval::Seconds1);
-            downloaded = try_join_all(all.map(|it| download(it, self.count(listing, it)))).await?;
-            *history = CandleHistory::default();
+        // No request queues for the rate limit, so a more urgent one can always pass it.
+        while next_send_ns <= now.0
+            && let Some(request) = download.next_request(now)
+            && let Some(response) =
+                rest.try_get(request.url.clone(), request.weight, request.is_awaited)
+        {
+            download.handle_sent(&request);
+            in_flight.push(async move { (request, response.await) });
+            next_send_ns = now.0 + spacing_ns;
         }
-        // The open candle comes from the shortest interval, so that is requested last.
-        for interval in [Interval::Minutes1, Interval::Seconds1] {
-            downloaded.push(download(interval, CANDLES).await?);
-        }
-        for (interval, bars) in downloaded.into_iter().filter(|it| !it.1.is_empty()) {
-            history.intervals.entry(interval).or_default().extend(bars);
-        }
-        history.downloaded_ns = if is_recent { history.downloaded_ns } else { began_ns };
-        Ok(())
-    }
-
-    /// An interval that the venue lacks is built from one of half its length, which then needs twice as many.
-    fn count(&self, listing: &Listing, interval: Interval) -> usize {
-        let lacks = |longer| self.venue.candle_request(&listing.symbol, longer).is_none();
-        match interval {
-            Interval::Minutes1 => MINUTES,
-            Interval::Hours1 if lacks(Interval::Hours2) => 2 * CANDLES,
-            Interval::Hours4 if lacks(Interval::Hours8) => 2 * CANDLES,
-            _ => CANDLES,
-        }
-    }
-
-    /// Requests pages from the newest to the oldest, until there are `count` candles or no older ones.
-    async fn download(
-        &self,
-        listing: &Listing,
-        interval: Interval,
-        count: usize,
-    ) -> Result<BTreeMap<Stamp, Bar>, String> {
-        let mut bars = BTreeMap::<Stamp, Bar>::new();
-        let Some(request) = self.venue.candle_request(&listing.symbol, interval) else {
-            return Ok(bars);
-        };
-        for _ in 0..PAGES_MAX {
-            // Pages overlap by one candle, so none is lost whether or not the venue includes `endTime`.
-            let (end, known) = (bars.keys().next().copied(), bars.len());
-            let may_be_rejected = end.is_some() || interval == Interval::Seconds1;
-            let page = self.page(&request, end, listing.multiplier, may_be_rejected).await?;
-            let is_last = page.len() + 1 < request.rows_max;
-            bars.extend(page.into_iter().map(|bar| (bar.open_stamp, bar)));
-            if is_last || bars.len() == known || bars.len() >= count {
-                break;
+        let next_poll_ns =
+            if next_send_ns > now.0 { next_send_ns } else { now.0 + POLL_INTERVAL_NS };
+        tokio::select! {
+            Some((request, response)) = in_flight.next() => {
+                let listing = first + request.symbol;
+                let page = page_of(&request.url, response, listings[listing].multiplier);
+                if let Some(warning) = download.handle_response(&request, page, Stamp(now_ns())) {
+                    listener.warn(listing, &warning);
+                }
             }
-        }
-        Ok(bars)
-    }
-
-    /// With `may_be_rejected`, the status 400 means that the venue does not serve these candles.
-    async fn page(
-        &self,
-        request: &CandleRequest,
-        end: Option<Stamp>,
-        multiplier: u64,
-        may_be_rejected: bool,
-    ) -> Result<Vec<Bar>, String> {
-        let end = end.map(|end| format!("&endTime={}", end.0 / MILLISECOND_NS));
-        let url = format!("{}{}", request.url, end.unwrap_or_default());
-        let mut response = self.rest.get(&url, request.weight).await;
-        for _ in 1..PAGE_TRIES {
-            let is_final = |response: &Response| {
-                let is_temporary = matches!(response.status, 408 | 429 | 500..);
-                !is_temporary || response.retry_after_s > Some(RETRY_AFTER_MAX_S)
-            };
-            if response.as_ref().is_ok_and(is_final) {
-                break;
-            }
-            // After a 429 the client itself waits as long as the venue asks.
-            tokio::time::sleep(RETRY_PAUSE).await;
-            response = self.rest.get(&url, request.weight).await;
-        }
-        let response = response.map_err(|error| format!("{url}: {error}"))?;
-        match response.status {
-            200 => parse(&response.body, multiplier).map_err(|cause| format!("{url}: {cause}")),
-            400 if may_be_rejected => Ok(Vec::new()),
-            status => Err(format!("{url} responds with HTTP {status}")),
+            () = sleep_until_ns(next_poll_ns) => {}
         }
     }
 }
 
-impl CandleHistory {
-    /// The history can end exactly at the start of each period of this interval.
-    pub fn shortest_interval(&self) -> Interval {
-        self.intervals.keys().next().copied().unwrap_or(Interval::Minutes1)
-    }
-
-    /// Returns the history up to `end`.
-    pub fn until(&self, end: Stamp) -> Past {
-        let intervals = self.intervals.iter();
-        let bars = intervals.map(|(interval, bars)| (*interval, bars.values().copied().collect()));
-        Past::of_candles(bars.collect(), end)
+fn page_of(
+    url: &str,
+    response: Result<Response, Error>,
+    multiplier: u64,
+) -> Result<Page, PageError> {
+    let response = response.map_err(|error| PageError::Temporary(format!("{url}: {error}")))?;
+    let cause = format!("{url} responds with HTTP {}", response.status);
+    match response.status {
+        200 => parse(&response.body, multiplier)
+            .map_err(|cause| PageError::Lasting(format!("{url}: {cause}"))),
+        400 => Err(PageError::Rejected(cause)),
+        408 | 429 | 500.. if response.retry_after_s <= Some(RETRY_AFTER_MAX_S) => {
+            Err(PageError::Temporary(cause))
+        }
+        _ => Err(PageError::Lasting(cause)),
     }
 }

@@ -24,6 +24,8 @@ const REQUESTS_MAX: usize = 4;
 /// New connections in five minutes. Binance allows 300 per IP address, which other clients may share.
 const CONNECTS_MAX: u32 = 150;
 const CONNECTS_WINDOW_NS: u64 = 300 * 1_000_000_000;
+/// An urgent request may use the reserve, except for this part of it, with which a book can still resync.
+const URGENT_RESERVE_DIVISOR: u32 = 10;
 /// The timeout for opening a WebSocket, from the first packet to the upgrade response.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -34,8 +36,8 @@ pub(crate) type BlockedHosts = Rc<RefCell<BTreeMap<String, u64>>>;
 struct Weights {
     own: Budget,
     address: Budget,
-    /// The requests of the last second.
-    second: Budget,
+    /// The requests of the last second, for each route.
+    second: BTreeMap<String, Budget>,
 }
 
 /// By host and market. A venue counts by IP address, so the threads for books, rules and candles share these.
@@ -101,12 +103,42 @@ impl RestClient {
     pub(crate) async fn get(&self, url: &str, weight: u32) -> Result<Response, Error> {
         let _permit = self.permits.acquire().await;
         let host = Target::parse(url)?.authority;
-        self.wait_for(&host, |now| self.spend(&host, now, weight)).await;
+        self.wait_for(&host, |now| self.spend(&host, url, now, weight, self.reserve)).await;
+        self.send(url).await
+    }
+
+    /// Like [`RestClient::get`], but returns `None` if the request would have to wait.
+    pub(crate) fn try_get(
+        &self,
+        url: String,
+        weight: u32,
+        is_urgent: bool,
+    ) -> Option<impl Future<Output = Result<Response, Error>>> {
+        let permit = self.permits.try_acquire().ok()?;
+        // `send` reports an invalid URL.
+        if let Ok(Target { authority: host, .. }) = Target::parse(&url) {
+            let now = now_ns();
+            let reserve =
+                if is_urgent { self.reserve / URGENT_RESERVE_DIVISOR } else { self.reserve };
+            if self.blocked_until(&host, now).is_some()
+                || self.spend(&host, &url, now, weight, reserve).is_err()
+            {
+                return None;
+            }
+        }
+        Some(async move {
+            let _permit = permit;
+            self.send(&url).await
+        })
+    }
+
+    async fn send(&self, url: &str) -> Result<Response, Error> {
+        let host = Target::parse(url)?.authority;
         let response = self.pool.get(&self.net, url, self.options).await?;
         let Response { status, retry_after_s, used_weight, .. } = response;
-        self.with_weights(&host, |it| {
-            it.address.handle_response(now_ns(), status, retry_after_s, used_weight);
-            self.record_block(&host, status, &it.address);
+        self.with_weights(&host, |weights| {
+            weights.address.handle_response(now_ns(), status, retry_after_s, used_weight);
+            self.record_block(&host, status, &weights.address);
         });
         if status == 200 && self.further_permits.get() > 0 {
             self.further_permits.update(|count| count - 1);
@@ -133,18 +165,24 @@ impl RestClient {
         let unused = || Weights {
             own: budget(self.limits.own_weight()),
             address: budget(self.limits.weight),
-            second: Budget::new(self.limits.requests_per_second.unwrap_or(u32::MAX), SECOND_NS),
+            second: BTreeMap::new(),
         };
         let mut all = WEIGHTS.lock().unwrap_or_else(PoisonError::into_inner);
         work(all.entry((host.to_owned(), self.market)).or_insert_with(unused))
     }
 
     /// The error is the time at which to retry.
-    fn spend(&self, host: &str, now: u64, weight: u32) -> Result<(), u64> {
+    fn spend(&self, host: &str, url: &str, now: u64, weight: u32, reserve: u32) -> Result<(), u64> {
         // A short pause for the limit per second is not worth a change of status.
-        self.with_weights(host, |weights| weights.second.spend(now, 1))?;
+        if let Some(rate) = self.limits.requests_per_second {
+            let route = url.split_once('?').map_or(url, |(route, _)| route);
+            self.with_weights(host, |weights| {
+                let budget = weights.second.entry(route.to_owned());
+                budget.or_insert_with(|| Budget::new(rate, SECOND_NS)).spend(now, 1)
+            })?;
+        }
         let spent = self.with_weights(host, |Weights { own, address, .. }| {
-            if own.remaining(now) < (weight + self.reserve).min(self.limits.own_weight()) {
+            if own.remaining(now) < (weight + reserve).min(self.limits.own_weight()) {
                 return Err(now + SECOND_NS / 4);
             }
             address.spend(now, weight).and_then(|()| own.spend(now, weight))
@@ -155,12 +193,15 @@ impl RestClient {
     async fn wait_for(&self, host: &str, spend: impl Fn(u64) -> Result<(), u64>) {
         loop {
             let now = now_ns();
-            let blocked = self.blocked.borrow().get(host).copied().filter(|&until| until > now);
-            match blocked.map_or_else(|| spend(now), Err) {
+            match self.blocked_until(host, now).map_or_else(|| spend(now), Err) {
                 Ok(()) => return,
                 Err(again_ns) => sleep_until_ns(again_ns).await,
             }
         }
+    }
+
+    fn blocked_until(&self, host: &str, now: u64) -> Option<u64> {
+        self.blocked.borrow().get(host).copied().filter(|&until| until > now)
     }
 
     /// Records a block of our IP address, which applies to all requests to the host.

@@ -170,3 +170,23 @@ fn saved_candles_of_three_days_move_to_binances_days() {
         assert_eq!(found.len() == expected.len(), kept == 999);
     }
 }
+
+#[test]
+fn a_series_that_arrives_late_keeps_the_mirrored_trades() {
+    let steps = source_trades(4, 300, MINUTE_NS);
+    let whole = having(&steps, UNLIMITED);
+    let end = Interval::Minutes1.open_time(steps[10].stamp, 0);
+    let past = |intervals: &[Interval]| {
+        let bars = |interval| views(&whole).candles.bars_from(interval, Stamp(0)).collect();
+        Past::of_candles(
+            intervals.iter().map(|&interval| (interval, bars(interval))).collect(),
+            end,
+        )
+    };
+    let mut mirror = having(&steps[..20], History { candles: 30, ..UNLIMITED });
+    mirror.set_past("BTCUSDT", past(&[Interval::Minutes1]));
+    apply_all(&mut mirror, &steps[20..]);
+    mirror.set_past("BTCUSDT", past(&[Interval::Minutes1, Interval::Hours1]));
+    let volume = |market| views(market).rolling(WINDOW_MAX_NS, steps[299].stamp).volume;
+    assert_eq!(volume(&mirror), volume(&whole));
+}

@@ -22,6 +22,17 @@ pub fn candles_of(
         return Ok(HistoryResponse::Complete(candle_rows(call.unit, &[], Amount::ZERO)));
     }
     let (candles, unit, now) = (&instrument.candles, call.unit, call.now);
+    // A bot loads its candles once, and would keep a short history.
+    if let Some(missing) = views.missing_candles.get(instrument.symbol())
+        && let Some((source, from)) = candles.needed(interval, span, limit, now, offset)
+        && missing.before.get(&source).is_some_and(|before| from < *before)
+    {
+        if missing.failing.contains(&source) {
+            return Err(ApiError::missing_candles());
+        }
+        missing.wanted.add(source, from);
+        return Ok(HistoryResponse::AwaitsCandles);
+    }
     let page = || candles.older_page(interval, span, limit, now, offset);
     let Some(page) = page().filter(|_| call.shared.has_history()) else {
         let (start, end) = span;

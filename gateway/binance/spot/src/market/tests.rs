@@ -69,7 +69,7 @@ macro_rules! kept {
             venue.views.market = market.clone();
             match crate::market::$module::$name(&venue.core().views, call)? {
                 HistoryResponse::Complete(text) => Ok(text),
-                HistoryResponse::Older(_) => panic!("asks for more than the views keep"),
+                HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles => panic!("asks for more than the views keep"),
             }
         }
     )*};

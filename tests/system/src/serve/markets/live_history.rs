@@ -31,6 +31,13 @@ fn klines(server: &Server, symbol: &str, interval: Interval) -> Vec<Value> {
     rows(&get(server, &target)).to_vec()
 }
 
+/// A request waits only for a limited time, which a busy machine can exceed.
+fn awaited_klines(server: &Server, symbol: &str, interval: Interval) -> Vec<Value> {
+    let target = format!("/api/v3/klines?symbol={symbol}&interval={interval}&limit=1000");
+    until("it has the candles", || Http::new(&server.http).get(&target).status == 200);
+    klines(server, symbol, interval)
+}
+
 fn has_candles(server: &Server, symbol: &str) -> bool {
     Http::new(&server.http).get(&format!("/api/v3/klines?symbol={symbol}&interval=1h")).status
         == 200
@@ -75,9 +82,7 @@ fn the_history_joins_the_mirrored_trades_without_a_gap_or_a_double_count() {
         });
         trade(&venue, price);
         let mirror = setting.started(process);
-        // The start waits only for a limited time, which a busy machine can exceed.
-        let has_warned = mirror.process.output().contains("history is not complete yet");
-        assert!(has_warned || klines(&mirror, "BTCUSDT", Interval::Hours4).len() == 1_000);
+        assert_eq!(awaited_klines(&mirror, "BTCUSDT", Interval::Hours4).len(), 1_000);
         until("it follows", || fidelity(&mirror)["state"] == "following");
         until("the history is complete", || {
             mirror.process.output().matches("history is complete").count() == run
@@ -88,7 +93,7 @@ fn the_history_joins_the_mirrored_trades_without_a_gap_or_a_double_count() {
     }
 }
 
-/// A venue whose price has always been 0.000000002, with a volume of 6,000 in each minute.
+/// A venue whose price has always been 0.000000002, with a volume of 6,000 in each minute. It rejects one interval.
 fn constant_market(description: Value, ticker: Value, row: fn(u64, &str, u64) -> Value) -> Mock {
     Mock::start(move |target, _| {
         let parameter = |name: &str| {
@@ -100,6 +105,10 @@ fn constant_market(description: Value, ticker: Value, row: fn(u64, &str, u64) ->
         };
         let name = name.replace("min", "m").replace("utc", "").replace('H', "h").replace('D', "d");
         let interval = Interval::parse(&name).unwrap();
+        // Bitget does that for stock tokens.
+        if interval == Interval::Minutes30 {
+            return response(400, "", b"");
+        }
         let (now, limit) = (now_ms(), parameter("limit").unwrap().parse().unwrap());
         let end = parameter("endTime").map_or(now, |end| end.parse().unwrap());
         let open = |ms: u64| interval.open_time(protocol::Stamp(ms * 1_000_000), 0).0 / 1_000_000;
@@ -163,13 +172,13 @@ fn every_market_has_a_history_in_the_units_of_its_mirror() {
         assert!(symbol.starts_with("1000000PEPEUSDT"), "{symbol}");
         until("it has a history", || has_candles(&server, &symbol));
         for interval in Interval::ALL.into_iter().skip(1).take_while(|it| *it <= Interval::Days1) {
-            let candles = klines(&server, &symbol, interval);
+            let candles = awaited_klines(&server, &symbol, interval);
             let minutes = i128::from(interval.length_ns().unwrap() / protocol::MINUTE_NS);
             assert!(candles.len() >= 999, "{venue} has {} of {interval}", candles.len());
             let found = [4, 5].map(|at| units(&candles[900][at]));
             assert_eq!(found, [SCALE / 500, minutes * 6 * SCALE / 1_000], "{venue} {interval}");
         }
-        assert!(klines(&server, &symbol, Interval::Weeks1).len() > 140);
+        assert!(awaited_klines(&server, &symbol, Interval::Weeks1).len() > 140);
         let day = get(&server, &format!("/api/v3/ticker/24hr?symbol={symbol}"));
         assert!((1_438..=1_441).contains(&(units(&day["volume"]) * 1_000 / 6 / SCALE)), "{day}");
         assert!(mock.take_requests().iter().any(|it| it.0.contains(path)), "{venue}");
