@@ -1,10 +1,12 @@
 //! Requests for symbol metadata from the venues.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
 use std::time::Duration;
 
 use cli_support::escaped::Escaped;
 use futures_util::future::join_all;
+use futures_util::{StreamExt, TryStreamExt, stream};
 use hyper::body::Bytes;
 use protocol::Price;
 
@@ -27,6 +29,8 @@ const QUOTED_CHARACTERS_MAX: usize = 160;
 
 /// The most symbols in one request for descriptions.
 const SYMBOLS_PER_REQUEST: usize = 100;
+/// The number of symbols that the start asks about at once.
+const REQUESTS_MAX: usize = 16;
 /// Descriptions are requested again after this long, or later if they are large.
 const WATCH_INTERVAL: Duration = Duration::from_secs(10);
 const WATCH_BYTES_PER_SECOND: u64 = 16 << 10;
@@ -39,13 +43,19 @@ pub async fn listings(options: &FeedOptions) -> Result<Vec<(Listing, Description
     let mut listings = Vec::new();
     for Market { venue, symbols } in &options.markets {
         let mut client = MetadataClient::new(&**venue, &net, options);
-        for (at, symbol) in symbols.iter().enumerate() {
-            client.prefetch(symbols, at).await;
-            let listing = client.listing(symbol).await.map_err(|cause| {
-                let words = format!("{} {} {symbol}: {cause}", venue.name(), venue.market());
-                Escaped(&words).to_string()
-            });
-            listings.push(listing?);
+        client.rest = client.rest.with_requests_max(REQUESTS_MAX);
+        for group in symbols.chunks(SYMBOLS_PER_REQUEST) {
+            client.prefetch(group, 0).await;
+            let listing = async |symbol: &String| {
+                client.listing(symbol).await.map_err(|cause| {
+                    let words = format!("{} {} {symbol}: {cause}", venue.name(), venue.market());
+                    Escaped(&words).to_string()
+                })
+            };
+            // The first goes alone, because its response may describe the others too.
+            listings.push(listing(&group[0]).await?);
+            let others = stream::iter(group[1..].iter().map(&listing)).buffered(REQUESTS_MAX);
+            listings.extend(others.try_collect::<Vec<_>>().await?);
         }
     }
     Ok(listings)
@@ -65,7 +75,8 @@ pub async fn watch_descriptions(
             let by_size =
                 Duration::from_secs(client.received_bytes.take() / WATCH_BYTES_PER_SECOND);
             tokio::time::sleep(WATCH_INTERVAL.max(by_size)).await;
-            (client.last, client.prefetched) = (None, None);
+            client.last.take();
+            client.prefetched = None;
             for (at, symbol) in symbols.iter().enumerate() {
                 client.prefetch(symbols, at).await;
                 if let Some(requests) = venue.metadata_requests(symbol) {
@@ -118,7 +129,7 @@ struct MetadataClient<'a> {
     venue: &'a dyn Venue,
     rest: RestClient,
     /// The last response and its URL, cached because some responses describe all symbols at once.
-    last: Option<(String, Catalog)>,
+    last: RefCell<Option<(String, Rc<Catalog>)>>,
     /// The response to the last request for several symbols.
     prefetched: Option<Catalog>,
     received_bytes: Cell<u64>,
@@ -127,7 +138,13 @@ struct MetadataClient<'a> {
 impl<'a> MetadataClient<'a> {
     fn new(venue: &'a dyn Venue, net: &Net, options: &FeedOptions) -> MetadataClient<'a> {
         let rest = RestClient::new(net.clone(), BlockedHosts::default(), options.http, venue);
-        MetadataClient { venue, rest, last: None, prefetched: None, received_bytes: Cell::new(0) }
+        MetadataClient {
+            venue,
+            rest,
+            last: RefCell::new(None),
+            prefetched: None,
+            received_bytes: Cell::new(0),
+        }
     }
 
     /// Requests a group of symbols before its first one is described. If that fails, each is requested singly, and
@@ -141,7 +158,7 @@ impl<'a> MetadataClient<'a> {
         }
     }
 
-    async fn listing(&mut self, symbol: &str) -> Result<(Listing, Description), String> {
+    async fn listing(&self, symbol: &str) -> Result<(Listing, Description), String> {
         let unknown = "its streams are at another address; name that of its REST API too";
         let MetadataRequests { description, last_price: ticker } =
             self.venue.metadata_requests(symbol).ok_or(unknown)?;
@@ -156,7 +173,7 @@ impl<'a> MetadataClient<'a> {
     }
 
     async fn description(
-        &mut self,
+        &self,
         request: &(String, u32),
         symbol: &str,
     ) -> Result<Description, String> {
@@ -167,9 +184,10 @@ impl<'a> MetadataClient<'a> {
         let catalog = match self.last.take().filter(|(sent_request, _)| sent_request == url) {
             Some((_, catalog)) => catalog,
             None => Catalog::read(&self.get(request).await?)
+                .map(Rc::new)
                 .ok_or_else(|| format!("{url} describes no symbols; check the address"))?,
         };
-        let (_, catalog) = self.last.insert((url.clone(), catalog));
+        self.last.replace(Some((url.clone(), Rc::clone(&catalog))));
         let found = catalog.find(name);
         found.map_err(|cause| format!("{url}: {cause}"))?.ok_or_else(|| {
             match catalog.names().collect::<Vec<_>>().as_slice() {
