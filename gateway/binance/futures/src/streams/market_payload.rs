@@ -70,7 +70,10 @@ pub(super) fn depth(
     time: Stamp,
 ) {
     depth_head(json, symbol, diff.last_update(), history, time);
-    for (name, levels) in [("b", diff.bids()), ("a", diff.asks())] {
+    // Unlike on spot, Binance sends both sides with the lowest price first.
+    let mut bids = diff.bids();
+    bids.reverse();
+    for (name, levels) in [("b", bids), ("a", diff.asks())] {
         json.array_field(name, |json| levels.into_iter().for_each(|it| level(json, it)));
     }
 }
