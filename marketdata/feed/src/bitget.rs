@@ -273,6 +273,10 @@ impl Venue for Bitget {
         Some(CandleRequest { url: format!("{rest_url}{path}?{query}"), weight: 1, rows_max })
     }
 
+    fn has_consecutive_trade_ids(&self) -> bool {
+        false
+    }
+
     fn keep_alive(&self) -> KeepAlive {
         PING
     }

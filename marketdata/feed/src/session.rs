@@ -386,7 +386,7 @@ impl Session {
                 }
             }
             _ if is_late => source.counts.rejected += 1,
-            Item::Trade(trade) => emit_trade(source, now, trade, sink),
+            Item::Trade(trade) => emit_trade(&*self.connection.venue, source, now, trade, sink),
             Item::Quote(quote) => emit_quote(source, now, quote, sink),
             &Item::Mark(prices) => sink.mark(&Mark { source: source.id, prices, receive_ns: now }),
             _ => {}

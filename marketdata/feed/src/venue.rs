@@ -74,6 +74,11 @@ pub trait Venue: fmt::Debug + Send + Sync {
     /// Returns the request for a symbol's candles, or `None` if the venue lacks the interval.
     fn candle_request(&self, symbol: &str, interval: Interval) -> Option<CandleRequest>;
 
+    /// Whether the trade ids of a symbol count up by one, so that a gap shows missed trades.
+    fn has_consecutive_trade_ids(&self) -> bool {
+        true
+    }
+
     /// Returns the keep-alive to send on an idle connection.
     fn keep_alive(&self) -> KeepAlive;
 

@@ -1,20 +1,21 @@
 //! Trades and quotes of a venue, converted to fixed point and passed to the sink.
 
 use super::sync::needed;
-use crate::adapter::{Quote, Sink, Trade};
+use crate::adapter::{Quote, Sink, Trade, Venue};
 use crate::book::Scales;
 use crate::decimal::{Decimal, ScaleError};
 use crate::message::{ParsedQuote, ParsedTrade};
 use crate::source::Source;
 
 pub(super) fn emit_trade<S: Sink>(
+    venue: &dyn Venue,
     source: &mut Source,
     now: u64,
     trade: &ParsedTrade,
     sink: &mut S,
 ) {
     source.counts.trades += 1;
-    if trade.id > 0 {
+    if trade.id > 0 && venue.has_consecutive_trade_ids() {
         if let Some(last) = source.trade.filter(|&last| trade.id > last) {
             source.counts.trades_missed += trade.id - last - 1;
         }

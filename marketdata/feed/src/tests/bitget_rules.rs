@@ -118,3 +118,15 @@ fn a_change_from_outside_the_window_makes_no_level_known() {
     harness.text(bitget("update", 11, 12, 0, "0@99/0@101 1@200"));
     assert_eq!(known_to(&harness), [96, 104]);
 }
+
+#[test]
+fn a_gap_between_trade_ids_is_no_missed_trade() {
+    let mut harness = Harness::bitget();
+    for id in [1_000, 5_096] {
+        harness.text(format!(
+            r#"{{"action":"update","arg":{{"channel":"trade","instId":"BTCUSDT"}},"data":[{{"tradeId":"{id}","price":"100","size":"1","side":"buy"}}]}}"#
+        ));
+    }
+    let counts = harness.source().counts();
+    assert_eq!((counts.trades, counts.trades_missed), (2, 0));
+}
