@@ -60,6 +60,21 @@ pub(crate) fn listings(
     })
 }
 
+/// Rejects a market whose sizes are in the quote asset, because a mirror would offer them as coins. `live` has the
+/// settings of the feed, unless the market is recorded.
+pub(crate) fn check_size_unit(listing: &Listing, live: Option<&FeedSettings>) -> Result<()> {
+    let name = listing.name();
+    // A recording shows the version only in the symbol.
+    let is_v3 = listing.symbol.ends_with("_CM")
+        || live.is_some_and(|settings| settings.bitget_version.as_deref() == Some("v3"));
+    ensure!(
+        !(is_v3 && name.starts_with("bitget-coin-futures:")),
+        "cannot mirror {}: Bitget's v3 gives its sizes in dollars, not in coins. Choose a symbol of bitget-usdt-futures",
+        cli_support::escaped::Escaped(&name)
+    );
+    Ok(())
+}
+
 /// Converts feed events into market updates for the mirrors. Dropping it suspends the mirrors.
 pub(crate) struct MirrorFeed {
     stepper: Normalizer,

@@ -153,6 +153,9 @@ impl Sources {
             (recording, first_marks) = (Some(replay.recording), replay.first_marks);
             replay.listings
         };
+        for listing in &listings {
+            mirroring::check_size_unit(listing, is_live.then_some(&config.local.feed))?;
+        }
         let mut defined = match generated_instruments {
             Some(generated) => generated,
             None => instruments::define(&listings, &markets.mirror, markets.futures)?,

@@ -204,3 +204,20 @@ fn a_venue_that_limits_the_requests_gets_no_more_and_the_exchange_starts() {
     server.stop();
     assert!(mock.take_requests().iter().filter(|it| it.0.contains("candles")).count() <= 4);
 }
+
+#[test]
+fn a_market_with_sizes_in_dollars_is_not_mirrored() {
+    let mock = Mock::start(|_, _| {
+        let symbol = json!({
+            "symbol": "BTCUSD_CM", "category": "COIN-FUTURES", "baseCoin": "BTC", "quoteCoin": "USD",
+            "pricePrecision": "1", "quantityPrecision": "0", "lastPrice": "80000",
+        });
+        response(200, "", json!({"data": [symbol]}).to_string().as_bytes())
+    });
+    let folder = tempfile::tempdir().unwrap();
+    let setting =
+        mirroring(folder.path(), "bitget-coin-futures:BTCUSD_CM", (&mock.url, &no_streams()));
+    let mut process = setting.set("feed.bitget_version", "v3").spawn();
+    until("it ends", || process.ended().is_some());
+    assert!(process.output().contains("sizes in dollars"), "{}", process.output());
+}
