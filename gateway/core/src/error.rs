@@ -175,6 +175,13 @@ impl ApiError {
         ApiError::new(-1013, message)
     }
 
+    /// Like [`ApiError::by_rules`], for an order type or an option that the symbol does not have.
+    pub fn not_allowed(message: &'static str) -> ApiError {
+        ApiError::by_rules(message).with_advice(
+            "use only the order types and options that the symbol allows in exchangeInfo",
+        )
+    }
+
     pub fn filter(name: &str) -> ApiError {
         ApiError::by_rules(format!("Filter failure: {name}"))
     }

@@ -186,6 +186,8 @@ MISTAKES = [
         (f"{ORDER}&type=LIMITED", CHOICE, r"AGAIN&type=\1"),
         (f"{ORDER}&timeInForce=DAY", CHOICE, r"AGAIN&timeInForce=\1"),
         (f"{ORDER}&stopPrice=80", "leave out the parameter stopPrice", ORDER),
+        (f"{ORDER}&quoteNotionalLimit=80", "leave out the parameter quoteNotionalLimit", ORDER),
+        (f"{ORDER}&icebergQty=1000", "lower icebergQty", ORDER),
         (f"{ORDER}&quantity=1e0", "plain decimals", ORDER),
         (f"{ORDER}&price=90.00001", "round the price", ORDER),
         (f"{ORDER}&quantity=0.01", "notional filter.*change the quantity", ORDER),

@@ -48,11 +48,11 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         R::InvalidQuantity => ApiError::by_rules("Invalid quantity."),
         R::InvalidClientOrderId => ApiError::new(-1118, "New client order ID was empty."),
         R::UnsupportedCombination => ApiError::new(-1014, "Unsupported order combination."),
-        R::OrderKindNotAllowed => ApiError::by_rules(kind_not_allowed(kind)),
+        R::OrderKindNotAllowed => ApiError::not_allowed(kind_not_allowed(kind)),
         R::QuoteQuantityNotAllowed => {
-            ApiError::by_rules("Quote order qty market orders are not support for this symbol.")
+            ApiError::not_allowed("Quote order qty market orders are not support for this symbol.")
         }
-        R::StpModeNotAllowed => ApiError::by_rules(
+        R::StpModeNotAllowed => ApiError::not_allowed(
             "This symbol does not allow the specified self-trade prevention mode.",
         ),
         R::MarketClosed => {
@@ -77,9 +77,10 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         R::PercentPrice | R::PercentPriceBySide => ApiError::filter(reason.as_str()).with_advice(
             "the price is too far from the market: take one near that of GET /api/v3/avgPrice",
         ),
-        R::PriceFilter | R::LotSize | R::MarketLotSize | R::IcebergParts | R::TrailingDelta => {
-            ApiError::filter(reason.as_str())
-        }
+        R::PriceFilter | R::LotSize | R::MarketLotSize => ApiError::filter(reason.as_str()),
+        R::IcebergParts => ApiError::filter(reason.as_str()).with_advice("raise icebergQty"),
+        R::TrailingDelta => ApiError::filter(reason.as_str())
+            .with_advice("keep trailingDelta within the symbol's filter in exchangeInfo"),
         // These depend on the account's state, which only Binance's matching engine knows.
         R::MaxPosition
         | R::MaxNumOrders
@@ -93,25 +94,29 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             ApiError::new(rejected, format!("Filter failure: {}", reason.as_str()))
         }
         R::IcebergNotAllowed => {
-            ApiError::by_rules("Iceberg orders are not supported for this symbol.")
+            ApiError::not_allowed("Iceberg orders are not supported for this symbol.")
         }
-        R::IcebergExceedsQuantity => ApiError::by_rules("IcebergQty exceeds QTY."),
+        R::IcebergExceedsQuantity => {
+            ApiError::by_rules("IcebergQty exceeds QTY.").with_advice("lower icebergQty")
+        }
         R::TrailingStopNotAllowed => {
-            ApiError::by_rules("Trailing stop orders are not supported for this symbol.")
+            ApiError::not_allowed("Trailing stop orders are not supported for this symbol.")
         }
         R::PeggedNotAllowed => {
-            ApiError::by_rules("Pegged orders are not supported for this symbol.")
+            ApiError::not_allowed("Pegged orders are not supported for this symbol.")
         }
-        R::PegNotForKind => ApiError::by_rules("This order type may not use pegged price."),
+        R::PegNotForKind => ApiError::by_rules("This order type may not use pegged price.")
+            .with_advice("leave out pegPriceType, or choose another order type"),
         R::PegNotForCombination => {
             ApiError::by_rules("This price peg cannot be used with this order type.")
+                .with_advice("leave out pegPriceType, or choose another order type")
         }
         R::NoPegPrice => {
             ApiError::new(rejected, "Order book liquidity is too low for this pegged order.")
         }
-        R::OcoNotAllowed => ApiError::by_rules("OCO orders are not supported for this symbol"),
-        R::OtoNotAllowed => ApiError::by_rules("OTO orders are not supported for this symbol"),
-        R::OpoNotAllowed => ApiError::by_rules("OPO orders are not supported for this symbol."),
+        R::OcoNotAllowed => ApiError::not_allowed("OCO orders are not supported for this symbol"),
+        R::OtoNotAllowed => ApiError::not_allowed("OTO orders are not supported for this symbol"),
+        R::OpoNotAllowed => ApiError::not_allowed("OPO orders are not supported for this symbol."),
         R::InvalidOrderList => ApiError::new(-1014, "Unsupported order combination."),
         R::ListPrices => {
             ApiError::new(rejected, "The relationship of the prices for the orders is not correct.")
@@ -161,7 +166,7 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             ApiError::new(-2011, "Order was not canceled due to cancel restrictions.")
         }
         R::CancelReplaceNotSupported => {
-            ApiError::by_rules("Order cancel-replace is not supported for this symbol.")
+            ApiError::not_allowed("Order cancel-replace is not supported for this symbol.")
         }
         R::AmendNotSupported => {
             ApiError::new(rejected, "Order amend is not supported for this symbol.")

@@ -226,12 +226,18 @@ pub(crate) fn restrictions(params: &Params<'_>) -> Field<CancelRestrictions> {
     })
 }
 
+/// No symbol allows a quote notional limit, so no other value of the parameter helps.
+pub(crate) fn quote_limit_rejection(name: &str, message: &'static str) -> ApiError {
+    ApiError::by_rules(message).with_advice(&format!("leave out the parameter {name}"))
+}
+
 /// Checks the form of a quote notional limit, with the errors of quoteNotionalLimit.md.
 fn quote_limit(text: &str, name: &str) -> Result<(), ApiError> {
     match parse_decimal(text) {
-        Ok(units) if units > i64::MAX as u128 => {
-            Err(ApiError::by_rules("Quote notional limit is over the symbol's maximum notional."))
-        }
+        Ok(units) if units > i64::MAX as u128 => Err(quote_limit_rejection(
+            name,
+            "Quote notional limit is over the symbol's maximum notional.",
+        )),
         Ok(1..) => Ok(()),
         _ => Err(ApiError::mandatory(name)),
     }

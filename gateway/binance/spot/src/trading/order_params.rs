@@ -12,7 +12,7 @@ use protocol::{AccountId, OrderKind, PegPrice, Price, Quantity, QuantityUnit, Si
 use super::identifiers::instrument;
 use super::precision::check_precision;
 use crate::executions::ResponseKind;
-use crate::order_fields::{self, Field, NewOrderFields, ParamNames, value};
+use crate::order_fields::{self, Field, NewOrderFields, ParamNames, quote_limit_rejection, value};
 use binance_api::endpoint::Call;
 use binance_api::params::Params;
 
@@ -257,9 +257,13 @@ fn quote_limit_error(names: &ParamNames, basics: OrderBasics) -> ApiError {
     if basics.quantity_unit == QuantityUnit::Quote {
         ApiError::not_required(names.quote_limit)
     } else if basics.side == Side::Sell || basics.kind == OrderKind::LimitMaker {
-        ApiError::by_rules("Quote notional limit is not allowed for this order.")
+        quote_limit_rejection(
+            names.quote_limit,
+            "Quote notional limit is not allowed for this order.",
+        )
     } else {
-        ApiError::by_rules(
+        quote_limit_rejection(
+            names.quote_limit,
             "Quote notional limit is not supported for this order type on this symbol.",
         )
     }
