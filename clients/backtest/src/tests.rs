@@ -115,3 +115,12 @@ fn every_report_of_a_partial_run_says_so_and_has_the_recorded_dates() {
     assert_eq!((&json["complete"], &json["status"]), (&false.into(), &"bot-exited".into()));
     assert_eq!((outcome.exit_code(), &json["recordedFrom"]), (1, &(START_MS - 86_400_000).into()));
 }
+
+#[test]
+fn the_reasons_of_rejections_follow_their_count() {
+    let mut outcome = outcome(100);
+    outcome.summary.futures = Some(Default::default());
+    let text = outcome.to_string();
+    let mut lines = text.lines().skip_while(|line| !line.contains("Rejected orders"));
+    assert!(lines.nth(1).is_some_and(|line| line.contains("2 × -1013")), "{text}");
+}

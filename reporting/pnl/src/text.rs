@@ -123,12 +123,13 @@ impl Summary {
             plain("Fills", grouped(self.fills)),
             plain("Maker share", percent(self.maker_share)),
             ("Slippage", self.money(self.slippage), self.quote.clone() + &rate.unwrap_or_default()),
-            plain("Rejected orders", grouped(self.rejected_orders())),
         ];
         trading.extend(self.volume_share().map(|(share, symbol)| {
             ("Share of volume", percent(Some(share)), format!("at most, in {symbol}"))
         }));
         trading.extend(self.futures.map(|it| plain("Liquidations", grouped(it.liquidations))));
+        // It comes last, because the reasons are printed below it.
+        trading.push(plain("Rejected orders", grouped(self.rejected_orders())));
         [result, money, trading]
     }
 
