@@ -196,6 +196,12 @@ impl Sources {
             }
         }
         let mirror_status = Arc::new(MirrorStatus::new(&listed, is_live)?);
+        mark_samples(
+            markets,
+            &markets.recording_options(args.seed, shape),
+            &listings,
+            &mirror_status,
+        );
         if let Some((venues, described)) = venues {
             known = Some(KnownSources::of(&described, &instruments));
             let watched = described.into_iter().zip(&defined).map(|(described, it)| {
@@ -365,4 +371,22 @@ fn prepare_recorded(args: &arguments::Serve, markets: &Markets, config: &mut Con
         local.gateway.seed = Some(args.seed);
     }
     Ok(())
+}
+
+/// Marks the listings that come from the sample candles, so that no result calls their prices recorded.
+fn mark_samples(
+    markets: &Markets,
+    options: &recordings::Options,
+    listings: &[Listing],
+    status: &MirrorStatus,
+) {
+    for path in markets.market.iter().filter(|path| backtest::sample::is_sample(path)) {
+        // That fails if the options select only symbols of other files.
+        let Ok(sample) = Recording::open(std::slice::from_ref(path), options) else { continue };
+        for (index, listing) in listings.iter().enumerate() {
+            if sample.listings().iter().any(|own| own.name() == listing.name()) {
+                status.mark_as_sample(index);
+            }
+        }
+    }
 }

@@ -22,7 +22,9 @@ pub fn of(instrument: &Instrument, mirrors: &[Fidelity], views: &Views) -> Strin
     let is_recorded =
         || views.host.mirrors.as_ref().is_some_and(|mirrors| mirrors.clock().is_some());
     match mirrors.iter().find(|mirror| mirror.symbol == instrument.definition.symbol) {
-        Some(mirror) if mirror.venue().starts_with(GENERATED) => GENERATED.to_owned(),
+        Some(mirror) if mirror.is_sample || mirror.venue().starts_with(GENERATED) => {
+            GENERATED.to_owned()
+        }
         Some(_) if is_recorded() => "recorded".to_owned(),
         Some(mirror) => format!("live from {}", mirror.venue()),
         None if instrument.has_generated_prices() => GENERATED.to_owned(),

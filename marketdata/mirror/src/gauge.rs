@@ -82,6 +82,10 @@ impl Gauge {
         self.metrics.symbol
     }
 
+    pub(crate) fn mark_as_sample(&mut self) {
+        self.metrics.is_sample = true;
+    }
+
     pub(crate) fn is_following(&self) -> bool {
         self.metrics.withdrawn.is_none()
     }

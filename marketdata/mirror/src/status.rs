@@ -82,6 +82,13 @@ impl MirrorStatus {
         self.gauges.iter().map(|gauge| lock(gauge).metrics(now)).collect()
     }
 
+    /// Notes that the prices of a listing are made up.
+    pub fn mark_as_sample(&self, listing: usize) {
+        if let Some(gauge) = self.gauges.get(listing) {
+            lock(gauge).mark_as_sample();
+        }
+    }
+
     pub fn is_following(&self, listing: usize) -> bool {
         self.gauges.get(listing).is_some_and(|gauge| lock(gauge).is_following())
     }

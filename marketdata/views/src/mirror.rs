@@ -13,6 +13,8 @@ pub struct Fidelity {
     pub source: String,
     /// The same as in `--mirror`: `binance:BTCUSDT`.
     pub name: String,
+    /// Whether a file's prices are known to be made up.
+    pub is_sample: bool,
     /// `levels`, `orders` or `synthetic`.
     pub book: &'static str,
     /// `None` while the mirror follows its source.
