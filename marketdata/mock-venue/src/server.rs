@@ -48,7 +48,10 @@ impl MockVenue {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .max_blocking_threads(1)
+            .enable_all()
+            .build()?;
         let (stop, stopped) = oneshot::channel();
         let router = Router::new()
             .route("/stream", get(stream_of_binance))
@@ -95,10 +98,17 @@ fn parameter<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
 }
 
 async fn rest(State(options): State<ServerOptions>, uri: Uri) -> Response {
-    match respond(options, &uri) {
+    let is_for_candles = uri.path().ends_with("/klines") || uri.path().ends_with("/candles");
+    let response = move || match respond(options, &uri) {
         Ok(body) => body.to_string().into_response(),
         Err(reason) => (StatusCode::BAD_REQUEST, reason).into_response(),
+    };
+    if !is_for_candles {
+        return response();
     }
+    // Candles take long to generate, and a mirror withdraws its book if the stream waits for them.
+    let generated = tokio::task::spawn_blocking(response).await;
+    generated.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
 }
 
 fn respond(options: ServerOptions, uri: &Uri) -> Result<Value, &'static str> {
