@@ -100,7 +100,10 @@ impl PastCandles {
     pub(crate) fn first_period(&self, calendar: &Calendar) -> Option<u64> {
         let usable = self.series.iter().filter(|series| calendar.is_tiled_by(series.interval));
         let first = usable.filter_map(|series| {
-            let first_traded = calendar.index(series.bars.front()?.open_stamp);
+            // Of a new symbol a venue has only the open candle, which is built from shorter series.
+            let first_bar = series.bars.front().map(|bar| bar.open_stamp);
+            let first_traded =
+                calendar.index(first_bar.or(self.is_of_venue().then_some(series.from))?);
             Some(first_traded.max(calendar.index_from(series.from)))
         });
         first.min()

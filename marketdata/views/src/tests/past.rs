@@ -190,3 +190,14 @@ fn a_series_that_arrives_late_keeps_the_mirrored_trades() {
     let volume = |market| views(market).rolling(WINDOW_MAX_NS, steps[299].stamp).volume;
     assert_eq!(volume(&mirror), volume(&whole));
 }
+
+#[test]
+fn a_new_symbol_of_a_venue_has_its_first_candle_while_that_is_open() {
+    let steps = source_trades(5, 20, MINUTE_NS);
+    let whole = having(&steps, UNLIMITED);
+    let end = Interval::Seconds1.next_open(steps[19].stamp, 0);
+    let bars = |interval| (interval, views(&whole).candles.bars_from(interval, Stamp(0)).collect());
+    let mut mirror = market(UNLIMITED);
+    mirror.set_past("BTCUSDT", Past::of_candles(Interval::ALL.map(bars).into(), end));
+    assert_eq!(shown(&mirror, end, &[0]).0, shown(&whole, end, &[0]).0);
+}
