@@ -23,7 +23,7 @@ const EARLY: [Millis; 1] = [2_500];
 
 const OUTCOMES: [&str; 5] = ["not tried", "passed", "unclear", "pending", "FAILED"];
 /// Each check, with the outcomes that it never returns.
-const CHECKS: [(Check, &[&str]); 19] = [
+const CHECKS: [(Check, &[&str]); 22] = [
     (Check::Twice, &[]),
     (Check::Blind, &[]),
     (Check::Orphan, &[]),
@@ -43,6 +43,9 @@ const CHECKS: [(Check, &[&str]); 19] = [
     (Check::Phantom, &[]),
     (Check::Wallet, &[]),
     (Check::Expired, &[]),
+    (Check::Uncovered, &[]),
+    (Check::Oversold, &[]),
+    (Check::Leftover, &["passed", "unclear"]),
 ];
 
 /// A [`Case`] that owns its parts.
