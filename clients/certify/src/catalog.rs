@@ -240,6 +240,8 @@ mod tests {
             ("[[step]]\nafter = \"99999999999999999s\"", "is not a time"),
             ("[[step]]\ndo = \"move\"", "`move` needs `by`"),
             ("[[step]]\ndo = \"fill\"\nby = \"120%\"", "a share below 100%"),
+            ("[[step]]\ndo = \"fill\"\nby = \"-20%\"", "remove the sign"),
+            ("[[step]]\ndo = \"move\"\nby = \"-60%\"", "of at most 50%"),
             ("[[step]]\ndo = \"status\"", "need each other"),
             ("[[step]]\ndo = \"funding\"\nby = \"4%\"", "of at most 3%"),
             ("[[step]]\nwhen = \"rejected\"", "needs `error`"),

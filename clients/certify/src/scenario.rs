@@ -148,7 +148,7 @@ pub(crate) struct Step {
     pub(crate) action: Option<Action>,
     /// The share of `fill` and `thin`, the distance of `move` and `gap`, the new size of `filters`, or the
     /// rate of `funding`.
-    pub(crate) by: Option<Percent>,
+    pub(crate) by: Option<SignedPercent>,
     /// The status of `status`.
     pub(crate) to: Option<String>,
 }
@@ -278,6 +278,25 @@ impl TryFrom<String> for Percent {
         let number = text.strip_suffix('%').and_then(|it| Quantity::parse(it.trim()).ok());
         let percent = number.map(|it| Percent((it.0 / (SCALE / 100)) as i64)).filter(|it| it.0 > 0);
         percent.ok_or_else(|| format!("`{text}` is not a positive percentage, like \"2%\""))
+    }
+}
+
+/// A percentage that may have a sign, which is the direction of a `move`.
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct SignedPercent {
+    /// In hundredths of a percent, and positive.
+    pub(crate) size: i64,
+    pub(crate) is_up: Option<bool>,
+}
+
+impl TryFrom<String> for SignedPercent {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<SignedPercent, String> {
+        let after_sign = text.strip_prefix(['+', '-']);
+        let Percent(size) = after_sign.unwrap_or(&text).to_owned().try_into()?;
+        Ok(SignedPercent { size, is_up: after_sign.map(|_| text.starts_with('+')) })
     }
 }
 
@@ -423,7 +442,11 @@ impl Step {
         );
         let is_status = self.action == Some(Action::Status);
         ensure!(is_status == self.to.is_some(), "`to` and do = \"status\" need each other");
-        match (self.action, self.by.map(|it| it.0)) {
+        ensure!(
+            self.action == Some(Action::Move) || self.by.is_none_or(|by| by.is_up.is_none()),
+            "only `move` has a direction: remove the sign of `by`"
+        );
+        match (self.action, self.by.map(|by| by.size)) {
             (Some(Action::Fill), None | Some(..=WHOLE)) | (Some(Action::Thin), Some(..WHOLE)) => {}
             (Some(Action::Fill | Action::Thin), _) => bail!("`by` must be a share below 100%"),
             (Some(Action::Move | Action::Gap), Some(..=5_000))

@@ -43,7 +43,7 @@ impl CalmSteps {
         // Only a scenario's own fills are what its checks are about.
         let intervention = setup.facts.intervention.take();
         let is_over = match self.done + 1 {
-            CALM_STEPS => setup.move_price(MOVE).map(|()| true)?,
+            CALM_STEPS => setup.move_price(MOVE, None).map(|()| true)?,
             _ => setup.fill(None, WHOLE)? || now() >= self.begun[self.done] + FILL_TIMEOUT,
         };
         setup.facts.intervention = intervention;

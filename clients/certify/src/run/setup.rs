@@ -234,9 +234,14 @@ impl Setup {
         Ok(true)
     }
 
-    /// Moves the price away from the bot's entries: down if its first order was a sale, and otherwise up.
-    pub(super) fn move_price(&mut self, by: i64) -> Result<()> {
-        let is_up = self.observer.orders.values().next().is_none_or(|it| it.is_buy);
+    /// Whether the bot's first order was no sale.
+    pub(super) fn enters_long(&self) -> bool {
+        self.observer.orders.values().next().is_none_or(|order| order.is_buy)
+    }
+
+    /// Without a direction, the price moves away from the bot's entries.
+    pub(super) fn move_price(&mut self, by: i64, is_up: Option<bool>) -> Result<()> {
+        let is_up = is_up.unwrap_or(self.enters_long());
         let (began, from) = (now(), self.market.instrument.price);
         self.market.shift(&self.exchange, if is_up { by } else { -by })?;
         let to = self.market.instrument.price;

@@ -292,7 +292,7 @@ impl<'a> Steps<'a> {
 }
 
 fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
-    let by = step.by.map_or(WHOLE, |it| it.0);
+    let by = step.by.map_or(WHOLE, |by| by.size);
     match step.action {
         None => {}
         // A bot that needs a moving market would lose its signals if the price stood afterwards.
@@ -305,7 +305,7 @@ fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
             let is_filled = setup.fill(trigger.order, by)?;
             return Ok(Attempt::done_if(is_filled, "the bot had no order that could be filled"));
         }
-        Some(Action::Move) => setup.move_price(by)?,
+        Some(Action::Move) => setup.move_price(by, step.by.and_then(|by| by.is_up))?,
         Some(Action::Thin) => trigger.request.iter().try_for_each(|it| setup.thin(it, by))?,
         Some(Action::Status) => setup.set_status(step.to.as_deref().unwrap_or_default())?,
         Some(Action::Filters) => setup.scale_filters(by)?,
