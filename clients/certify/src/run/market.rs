@@ -5,7 +5,7 @@
 
 use anyhow::Result;
 use protocol::random::Random;
-use protocol::{Price, Quantity};
+use protocol::{Price, Quantity, Side};
 use sdk::Credentials;
 use serde_json::{Value, json};
 
@@ -47,6 +47,8 @@ pub(super) struct Market {
     pub(super) instrument: Instrument,
     /// In a halt the cancels would work and the new orders would not, which would empty the book.
     pub(super) is_halted: bool,
+    /// The side of an order that a step has filled in part. The market stays away from it, so that its rest remains.
+    pub(super) avoided_side: Option<Side>,
     /// The fill policies of a recording that is suspended.
     mirror_policy: Option<Value>,
     random: Random,
@@ -73,6 +75,7 @@ impl Market {
             taker: market_account(exchange, TAKER, instruments)?,
             instrument: instruments[0].clone(),
             is_halted: false,
+            avoided_side: None,
             mirror_policy: None,
             random: Random::new(seed),
             path: Random::new(seed),
@@ -105,7 +108,12 @@ impl Market {
             let change = self.path.between(0, 4 * HALF_SPREAD as u64) as i64 - 2 * HALF_SPREAD;
             self.offset = (self.offset + change).clamp(-WANDER, WANDER);
         }
-        let requests = self.quote(depth, self.offset > from);
+        let mut is_up = self.offset > from;
+        if let Some(side) = self.avoided_side {
+            is_up = side == Side::Buy;
+            self.offset = if is_up { self.offset.max(from) } else { self.offset.min(from) };
+        }
+        let requests = self.quote(depth, is_up);
         self.socket.batch(requests).map(drop)
     }
 

@@ -106,7 +106,15 @@ impl Setup {
 
     pub(super) fn keep_market_alive(&mut self) -> Result<()> {
         let connected = self.observer.record.first().map_or(Millis::MAX, |it| it.time);
+        self.market.avoided_side = self.partly_filled_order().map(Order::side);
         self.market.keep_alive(&self.exchange, now().saturating_sub(connected))
+    }
+
+    /// The order of which the last step has filled a part, while it is open.
+    fn partly_filled_order(&self) -> Option<&Order> {
+        let step = self.facts.intervention.as_ref()?;
+        let InterventionKind::Fill { order, is_part: true } = step.kind else { return None };
+        self.observer.orders.get(&order).filter(|order| order.closed.is_none())
     }
 
     /// Whether the bot has had the chance to react to the last market step. Only simulated time is cheap enough to wait
