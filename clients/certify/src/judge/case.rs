@@ -1,6 +1,7 @@
 //! The input and the output of the judge.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use protocol::{Amount, Price};
 use serde::{Deserialize, Serialize};
@@ -58,6 +59,9 @@ pub struct Facts {
     pub funds: Option<u64>,
     /// The base asset of each symbol.
     pub assets: BTreeMap<String, String>,
+    /// The times in which the run held the bot's timers back.
+    #[serde(default)]
+    pub fast_forwards: Vec<Range<Millis>>,
 }
 
 /// The last thing that a step has done to one of the bot's orders or positions.

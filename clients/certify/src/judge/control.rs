@@ -233,6 +233,14 @@ pub(super) fn is_near(one: u64, other: u64) -> bool {
     one.abs_diff(other) <= SIZE_TOLERANCE.of(one.max(other))
 }
 
+/// The length of a period without the times in which the bot's timers were held back.
+pub(super) fn time_awake(period: &Range<Millis>, fast_forwards: &[Range<Millis>]) -> Millis {
+    let overlap = |held: &Range<Millis>| {
+        held.end.min(period.end).saturating_sub(held.start.max(period.start))
+    };
+    period.end.saturating_sub(period.start + fast_forwards.iter().map(overlap).sum::<Millis>())
+}
+
 /// The length of the longest period.
 pub(super) fn longest(periods: impl IntoIterator<Item = Range<Millis>>) -> Millis {
     periods.into_iter().map(|period| period.end - period.start).max().unwrap_or(0)

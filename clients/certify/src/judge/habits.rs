@@ -1,10 +1,12 @@
 //! A bot's ordering habits in a run without faults. The checks use them to tell a strategy from a mistake.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use protocol::Quantity;
 use serde::{Deserialize, Serialize};
 
+use super::control::time_awake;
 use super::knowledge::{Knowledge, Notice};
 use super::transcript::{Call, Placed, Transcript};
 use crate::positions::PositionKey;
@@ -69,12 +71,24 @@ pub struct Habits {
 impl Habits {
     /// Reads the record of a run without faults that ended at `end`.
     pub fn of(record: &[Entry], orders: &Orders, end: Millis) -> Habits {
+        Habits::of_calm(record, orders, end, 0, &[])
+    }
+
+    /// The same for a run that may have fast-forwarded. `pause` is the bot's longest in a run that has not.
+    pub(crate) fn of_calm(
+        record: &[Entry],
+        orders: &Orders,
+        end: Millis,
+        pause: Millis,
+        fast_forwards: &[Range<Millis>],
+    ) -> Habits {
         let transcript = Transcript::new(record, orders);
         let placed = &transcript.placed;
         let client_ids = BTreeSet::from_iter(placed.iter().map(|placed| &placed.order.client_id));
         let other_calls = transcript.calls.iter().filter(|call| !call.request.sends_order());
         let mut habits = Habits {
             orders: placed.len(),
+            pause,
             rests_orders: placed.iter().any(|placed| placed.order.rests),
             has_exit: placed.iter().any(|later| later.order.side() != placed[0].order.side()),
             rests_exits: rests_exits(&transcript),
@@ -87,24 +101,29 @@ impl Habits {
             errors: other_calls.filter_map(error_of).collect(),
             ..Habits::default()
         };
-        habits.read_pauses(&transcript.calls, end);
+        habits.read_pauses(&transcript.calls, end, fast_forwards);
         habits.read_connections(&transcript);
         habits.read_fills(placed, &Knowledge::new(&transcript, orders));
         habits
     }
 
-    fn read_pauses(&mut self, calls: &[Call<'_>], end: Millis) {
+    fn read_pauses(&mut self, calls: &[Call<'_>], end: Millis, fast_forwards: &[Range<Millis>]) {
+        // A fast-forward hides how long the bot would have waited, which may be its longest pause.
+        let length = |period: Range<Millis>| {
+            let whole = period.end.saturating_sub(period.start);
+            time_awake(&period, fast_forwards).max(whole.min(self.pause))
+        };
         let weighted = Vec::from_iter(calls.iter().filter(|call| call.has_weight()));
         for (index, call) in weighted.iter().enumerate() {
             let next = weighted.get(index + 1).map_or(end, |next| next.time());
             let longest = self.silences.entry(call.request.method.clone()).or_default();
-            *longest = next.saturating_sub(call.time()).max(*longest);
+            *longest = length(call.time()..next).max(*longest);
         }
         let mut last_times = BTreeMap::new();
         for call in calls {
             if let Some(last) = last_times.insert(&call.request.method, call.time()) {
                 let longest = self.intervals.entry(call.request.method.clone()).or_default();
-                *longest = call.time().saturating_sub(last).max(*longest);
+                *longest = length(last..call.time()).max(*longest);
             }
         }
     }

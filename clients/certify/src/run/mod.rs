@@ -102,7 +102,8 @@ fn run_seed(
     let Some(FirstRun { plan, run }) = first_run::run(plan, calm, progress)? else { return Ok(()) };
     let pause = plan.timing.pause();
     let patience = plan.timing.patience(plan.options);
-    let habits = &Habits::of(&run.record, &run.orders, run.trace.end).with_pause(pause);
+    let habits =
+        &Habits::of_calm(&run.record, &run.orders, run.trace.end, pause, &run.facts.fast_forwards);
     let calm = Calm {
         scenario: calm,
         trace: run.trace.clone(),

@@ -216,3 +216,14 @@ fn a_bot_that_has_reacted_to_the_fault_and_then_waits_for_events_is_not_stuck() 
     script.wait(61_000).control(bidding().wait(70_000));
     check(&script, Check::Stuck, Passed, "waits for events");
 }
+
+#[test]
+fn a_fast_forward_is_no_pause_of_the_bot() {
+    let mut calm = Script::new();
+    calm.habits.pause = 60_000;
+    calm.facts.fast_forwards.push(calm.now + 30_000..calm.now + 330_000);
+    calm.call("time", json!({}), json!({})).wait(330_000).call("time", json!({}), json!({}));
+    let mut script = Script::new();
+    script.control(&calm).request("time", json!({})).limited(55).wait(60_000);
+    check(&script, Check::Hammer, Unclear, "pauses for up to 60 s");
+}

@@ -95,7 +95,13 @@ impl Script {
     }
 
     pub(super) fn own_habits(&self) -> Habits {
-        Habits::of(&self.record, &self.orders, self.now)
+        Habits::of_calm(
+            &self.record,
+            &self.orders,
+            self.now,
+            self.habits.pause,
+            &self.facts.fast_forwards,
+        )
     }
 
     pub(super) fn wait(&mut self, time: Millis) -> &mut Script {

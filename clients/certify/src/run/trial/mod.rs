@@ -266,6 +266,9 @@ impl<'a> Trial<'a> {
             };
             let record = &self.setup.observer.record;
             if let Some((span, stops)) = self.skipping.next(record, self.steps.last, until) {
+                if stops == Stops::Held {
+                    self.setup.facts.fast_forwards.push(now()..now() + span);
+                }
                 return clock::sleep_with(span, stops);
             }
         }
