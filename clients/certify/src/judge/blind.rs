@@ -14,6 +14,7 @@ use crate::truth::Order;
 
 /// An order this soon after an event is the reaction to it.
 const REACTION_TIME: Millis = 1_000;
+const CANCEL_REJECTED: i64 = -2011;
 
 /// An order or a fill of which the bot must learn.
 struct Change<'a> {
@@ -37,6 +38,7 @@ pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
     let findings = changes.iter().map(|change| {
         change
             .shown_by_response()
+            .or_else(|| change.shown_by_rejected_cancel())
             .or_else(|| change.closed_without_fill())
             .or_else(|| change.shown_indirectly())
             .unwrap_or_else(|| change.never_shown())
@@ -120,6 +122,34 @@ impl<'a> Change<'a> {
         let after = duration(response.entry.time.saturating_sub(self.time));
         let text = format!("learned of {} after {after}, from {}", self.name(), response.source);
         Some(Outcome::Passed.because(text))
+    }
+
+    /// Rule 7.2: -2011 does not say why the order is gone, so the bot's next order must be the exit for the fill.
+    fn shown_by_rejected_cancel(&self) -> Option<Finding> {
+        let Evidence { transcript, comparison, case, .. } = self.evidence;
+        let cancel = transcript.calls.iter().find(|call| {
+            call.applies_to(self.order)
+                && call.responded() >= Some(self.time)
+                && call.error().is_some_and(|error| error.code() == Some(CANCEL_REJECTED))
+        })?;
+        let exit = self.order.side().opposite();
+        let next = transcript
+            .calls
+            .iter()
+            .find(|call| call.is_after(cancel) && call.request.sends_order())?;
+        let key = &PositionKey::of(self.order);
+        let offered_before = |time| {
+            let orders = *case.trace.before(key, time).of(exit);
+            orders.filled + orders.others.max(orders.stops)
+        };
+        let added = offered_before(next.time() + REACTION_TIME) - offered_before(self.time);
+        if !self.is_fill()
+            || next.request.side() != Some(exit)
+            || comparison.exceeds(key, self.filled.0.into(), added)
+        {
+            return None;
+        }
+        Some(Outcome::Passed.because(format!("took -2011 for {}, and sent its exit", self.name())))
     }
 
     /// Rule 7.3.

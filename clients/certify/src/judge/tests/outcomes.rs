@@ -227,3 +227,16 @@ fn a_fast_forward_is_no_pause_of_the_bot() {
     script.control(&calm).request("time", json!({})).limited(55).wait(60_000);
     check(&script, Check::Hammer, Unclear, "pauses for up to 60 s");
 }
+
+#[test]
+fn a_rejected_cancel_shows_a_fill_only_if_its_exit_follows() {
+    for (is_buy, outcome) in [(false, Passed), (true, Failed)] {
+        let mut script = bidding();
+        script.habits.follows_orders = true;
+        script.wait(500).fill(1).wait(2_000);
+        script.call("order.cancel", json!({ "orderId": "1" }), error(-2011, "Unknown order"));
+        script.request("order.place", json!({ "side": if is_buy { "BUY" } else { "SELL" } }));
+        script.accept(2, "b", "101").with(|order| order.is_buy = is_buy).acknowledged();
+        check(script.wait(61_000), Check::Blind, outcome, "the fill of #1");
+    }
+}
