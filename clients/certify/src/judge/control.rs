@@ -40,6 +40,8 @@ pub(super) struct Direction<'a> {
 pub(super) struct Comparison<'a> {
     pub(super) run: &'a Trace,
     pub(super) controls: &'a [&'a Trace],
+    /// Nothing before this time is due to a fault.
+    pub(super) fault_start: Millis,
 }
 
 /// The part of a control run between the last market step that it shares with the run, and its next one.
@@ -115,7 +117,20 @@ impl<'a> Comparison<'a> {
 
     /// The quantity by which the fills of resting orders differ, which the market decides and not the bot.
     pub(super) fn fill_difference(own: &State, other: &State) -> Units {
-        Side::ALL.iter().map(|&side| (own.of(side).passive - other.of(side).passive).abs()).sum()
+        let difference = |&side: &Side| {
+            let passive = own.of(side).passive - other.of(side).passive;
+            let crossed = own.of(side).crossed - other.of(side).crossed;
+            // An order may rest before its fill in one run, and be filled at once in the other.
+            (passive + crossed).clamp(passive.min(0), passive.max(0)).abs()
+        };
+        Side::ALL.iter().map(difference).sum()
+    }
+
+    /// The same with the limit orders that only this run had filled at once, before its fault.
+    fn market_difference(&self, key: &PositionKey, own: &State, other: &State) -> Units {
+        let early = self.run.before(key, self.fault_start.min(own.time + 1));
+        let lead = |&side: &Side| (early.of(side).crossed - other.of(side).filled).max(0);
+        Comparison::fill_difference(own, other) + Side::ALL.iter().map(lead).sum::<Units>()
     }
 
     /// The most certain and then the largest excess among the run's new peaks within `time`.
@@ -159,7 +174,7 @@ impl<'a> Comparison<'a> {
             let needed = self.time_in(&window, horizon.needed);
             if window.steps == self.run.steps_at(state.time) && window.time.end >= needed {
                 let other = window.control.before(key, needed);
-                fill_differences.push(Comparison::fill_difference(state, &other));
+                fill_differences.push(self.market_difference(key, state, &other));
             }
         }
         if !self.exceeds(key, found, usual) {
@@ -178,7 +193,7 @@ impl<'a> Comparison<'a> {
         let controls = self.controls.iter().map(|control| (*control, control.end));
         for (run, end) in controls.chain([(self.run, began)]) {
             for &other in self.controls {
-                let pair = Comparison { run, controls: &[other] };
+                let pair = Comparison { run, controls: &[other], fault_start: end };
                 if !has_usual_first_size(run, other) {
                     return Some("their first orders have different sizes");
                 }

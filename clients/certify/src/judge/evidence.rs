@@ -31,7 +31,8 @@ impl<'a> Evidence<'a> {
     pub(super) fn new(case: Case<'a>) -> Evidence<'a> {
         let transcript = Transcript::new(case.record, case.orders);
         let knowledge = Knowledge::new(&transcript, case.orders);
-        let comparison = Comparison { run: case.trace, controls: case.controls };
+        let fault_start = case.began.saturating_sub(FAULT_MARGIN);
+        let comparison = Comparison { run: case.trace, controls: case.controls, fault_start };
         let disagreement = comparison.disagreement(case.began);
         let mut evidence =
             Evidence { case, transcript, knowledge, comparison, disagreement, settled: case.over };
@@ -46,7 +47,7 @@ impl<'a> Evidence<'a> {
 
     /// The earliest time that can belong to the fault.
     pub(super) fn start(&self) -> Millis {
-        self.case.began.saturating_sub(FAULT_MARGIN)
+        self.comparison.fault_start
     }
 
     /// Rule 1.2: the order requests of the fault that were not executed, although the bot cannot know that.

@@ -29,11 +29,14 @@ pub enum MarketStep {
 
 /// The buy orders or the sell orders of one symbol at one time.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct SideState {
     /// Since the start of the run.
     pub(super) filled: Units,
     /// The part of `filled` that other traders took from resting orders.
     pub(super) passive: Units,
+    /// The part of `filled` that limit orders took at once, which would have rested at another price of the market.
+    pub(super) crossed: Units,
     /// In open orders that are not reduce-only. An order list counts once.
     pub(super) open: Units,
     /// In open stop loss orders, and in all other open orders.
@@ -297,6 +300,8 @@ impl State {
         side.filled += quantity;
         if time > order.accepted {
             side.passive += quantity;
+        } else if order.rests && !order.price.is_zero() {
+            side.crossed += quantity;
         }
     }
 

@@ -65,8 +65,15 @@ impl FinishedRun {
         let own_steps = &self.trace.steps;
         let common =
             own_steps.iter().zip(&trace.steps).take_while(|(own, other)| own == other).count();
-        let end = self.trace.stage(common).end.min(trace.stage(common).end);
+        let mut end = self.trace.stage(common).end.min(trace.stage(common).end);
         let mut pairs = self.orders.values().zip(orders.values());
+        // Whether an order near the price is filled depends on the market, and so does all that follows.
+        for (own, other) in pairs.clone() {
+            let first_fills = [own, other].map(|order| order.fills.first().map(|fill| fill.time));
+            if own.rests && own.quantity == other.quantity && first_fills[0] != first_fills[1] {
+                end = first_fills.into_iter().flatten().fold(end, Millis::min);
+            }
+        }
         let terms = |order: &Order| (order.is_buy, order.price, order.quantity);
         pairs.any(|(own, other)| {
             own.accepted.min(other.accepted) + TIMING_NOISE < end

@@ -240,3 +240,13 @@ fn a_rejected_cancel_shows_a_fill_only_if_its_exit_follows() {
         check(script.wait(61_000), Check::Blind, outcome, "the fill of #1");
     }
 }
+
+#[test]
+fn a_bid_that_is_filled_at_once_in_only_some_runs_hides_no_second_purchase() {
+    let mut crossed = bidding();
+    crossed.fill(1).wait(1_000).place(2, "b", "101").with(sell).acknowledged().wait(90_000);
+    let mut script = Script::new();
+    script.control(&crossed).control(bidding().wait(90_000));
+    script.place(1, "a", "100").fill(1).lost().wait(2_000).place(2, "b", "99").acknowledged();
+    check(script.wait(61_000), Check::Twice, Failed, "holds or bids for 2 X");
+}
