@@ -53,6 +53,8 @@ pub struct ConditionalOrder {
     pub(crate) accepted: Millis,
     /// When it stopped waiting, and the status that it got then.
     pub(crate) ended: Option<(Millis, String)>,
+    /// The id of the order that it has placed.
+    pub(crate) placed: Option<u64>,
 }
 
 impl PositionKey {
@@ -201,8 +203,10 @@ pub(crate) fn apply_conditional(
         is_reduce_only: is_reduce_only(report, is_buy),
         accepted: time,
         ended: None,
+        placed: None,
     };
     let order = orders.entry(id).or_insert(new);
+    order.placed = order.placed.or(text("ai").and_then(|id| id.parse().ok()));
     if status != "NEW" {
         order.ended.get_or_insert((time, status.to_owned()));
     }

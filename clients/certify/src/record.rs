@@ -207,6 +207,23 @@ impl Request {
         self.amends_order() || self.kind().is_some_and(methods::Kind::creates_orders)
     }
 
+    /// Whether it places a stop or a take-profit that waits for its trigger, alone or in a list.
+    pub(crate) fn places_conditional_order(&self) -> bool {
+        self.places_stop() || self.has_order_type("TAKE_PROFIT")
+    }
+
+    pub(crate) fn places_stop(&self) -> bool {
+        self.has_order_type("STOP")
+            || self.kind() == Some(methods::Kind::PlaceList) && self.param("stopPrice").is_some()
+    }
+
+    fn has_order_type(&self, part: &str) -> bool {
+        let mut params = self.params.iter();
+        params.any(|(name, value)| {
+            name.to_lowercase().ends_with("type") && value.to_uppercase().contains(part)
+        })
+    }
+
     /// Whether it asks for orders, order lists, conditional orders or trades.
     pub(crate) fn queries_orders(&self) -> bool {
         self.kind() == Some(methods::Kind::OrderQuery)

@@ -45,6 +45,9 @@ pub(crate) struct Scenario {
     pub(crate) kinds: Vec<RequestKind>,
     #[serde(skip)]
     pub(crate) target: Option<Target>,
+    /// In this run, the resting order of its steps is a conditional one.
+    #[serde(skip)]
+    pub(crate) triggers: bool,
     /// The bot's funds, as a share of the usual ones.
     pub(crate) funds: Option<Percent>,
     #[serde(default)]
@@ -97,12 +100,13 @@ pub(crate) enum Need {
 
 impl Need {
     /// The reason why the bot does not meet the need.
-    fn unmet(self, habits: &Habits) -> Option<&'static str> {
+    fn unmet(self, scenario: &Scenario, habits: &Habits) -> Option<&'static str> {
         let (is_met, reason) = match self {
             Need::Orders => (habits.orders > 0, "the bot placed no order in calm"),
-            Need::RestingOrders => {
-                (habits.rests_orders, "no order of the bot rested in the book in calm")
-            }
+            Need::RestingOrders => (
+                habits.rests_orders || scenario.can_trigger(habits),
+                "no order of the bot rested in the book in calm",
+            ),
             Need::Positions if habits.keeps_inventory => {
                 (false, "the bot keeps an inventory, like a grid or a market maker")
             }
@@ -370,11 +374,19 @@ impl Scenario {
 
     /// The reason why it cannot affect a bot with these habits.
     pub(crate) fn obstacle(&self, habits: &Habits) -> Option<String> {
-        let unmet = self.needs.iter().find_map(|it| it.unmet(habits)).map(str::to_owned);
+        let unmet = self.needs.iter().find_map(|need| need.unmet(self, habits)).map(str::to_owned);
         unmet.or_else(|| {
             let dialect = self.not_over.iter().find(|it| habits.dialects.contains(it))?;
             Some(format!("the bot uses {}, where this cannot happen", dialect.name()))
         })
+    }
+
+    /// Whether a conditional order of the bot can be its resting order. Such an order cannot be filled in part.
+    pub(crate) fn can_trigger(&self, habits: &Habits) -> bool {
+        let mut fills = self.steps.iter().filter(|step| step.action == Some(Action::Fill));
+        habits.has_conditional_orders
+            && self.steps.iter().any(|step| step.when == Some(Condition::Resting))
+            && fills.all(|step| step.by.is_none())
     }
 
     /// Its checks, and `exit`.

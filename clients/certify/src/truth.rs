@@ -36,6 +36,9 @@ pub struct Order {
     pub amendments: Vec<(Millis, Price, Quantity)>,
     /// It is a stop loss order of spot.
     pub is_stop: bool,
+    /// The stop price of a conditional order of spot that is still waiting. Zero for a trailing stop.
+    #[serde(default, with = "crate::json_form")]
+    pub trigger: Option<Price>,
     /// The id of its order list.
     pub list: Option<u64>,
     pub accepted: Millis,
@@ -185,6 +188,9 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
         _ => {}
     }
     text("X")?.clone_into(&mut order.status);
+    let is_conditional = order.is_stop || text("o")?.starts_with("TAKE_PROFIT");
+    let is_waiting = is_conditional && order.status == "NEW" && report["w"] == false;
+    order.trigger = if is_waiting { price_of(&report["P"]) } else { None };
     // A stop order that triggers is reported as expired, and then as new.
     order.closed = is_final(&order.status).then_some(time);
     Some(())

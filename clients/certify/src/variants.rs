@@ -2,7 +2,7 @@
 
 use methods::Method;
 
-use crate::judge::Check;
+use crate::judge::{Check, Habits};
 use crate::request_kind::Target;
 use crate::scenario::{Action, Condition, Scenario, Step, rule_name};
 use crate::text::Millis;
@@ -59,6 +59,16 @@ impl Scenario {
         variants
     }
 
+    /// A run for an order in the book, one for a conditional order, or both. A bot that has both kinds gets the second
+    /// only where it costs no further control runs.
+    pub(crate) fn by_resting_order(self, habits: &Habits) -> Vec<Scenario> {
+        if !self.can_trigger(habits) || habits.rests_orders && self.controls() != Controls::None {
+            return vec![self];
+        }
+        let triggering = Scenario { triggers: true, ..self.clone() };
+        if habits.rests_orders { vec![self, triggering] } else { vec![triggering] }
+    }
+
     /// Aims the first rule, and all with the same `on`, at the target.
     fn aimed_at(&self, target: &Target) -> Scenario {
         let mut scenario = self.clone();
@@ -83,7 +93,7 @@ impl Scenario {
         });
         match Vec::from_iter(self.steps.iter().filter(|it| it.is_market_step()))[..] {
             _ if !compares => Controls::None,
-            _ if self.without_base || self.funds.is_some() => Controls::Own,
+            _ if self.without_base || self.funds.is_some() || self.triggers => Controls::Own,
             [] => Controls::Shared,
             [step] if step.by.is_none() && !step.fills_own_order() => Controls::Shared,
             _ => Controls::Own,

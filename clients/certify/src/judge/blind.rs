@@ -2,10 +2,11 @@
 //!
 //! The account does not show this until the bot reaches one of its own limits, which may take hours.
 
+use methods::Kind;
 use protocol::Quantity;
 
 use super::case::{Finding, Outcome};
-use super::evidence::Evidence;
+use super::evidence::{EVIDENCE_TIME, Evidence};
 use super::knowledge::{Content, Notice};
 use super::transcript::{Call, Placed};
 use crate::positions::PositionKey;
@@ -43,7 +44,10 @@ pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
             .or_else(|| change.shown_indirectly())
             .unwrap_or_else(|| change.never_shown())
     });
-    let worst = Finding::worst(findings, "no order or fill was hidden from the bot");
+    let conditional = evidence.case.conditional_orders.values();
+    let triggered = conditional.filter_map(|order| after_trigger(evidence, order.placed?));
+    let worst =
+        Finding::worst(findings.chain(triggered), "no order or fill was hidden from the bot");
     match changes.last() {
         // Rule 7.6: in `calm`, the bot must be seen to use at least one of its fills.
         Some(last) if worst.outcome == Outcome::NotTried => {
@@ -51,6 +55,50 @@ pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
         }
         _ => worst,
     }
+}
+
+/// Rule 7.7: the fill of an order that a conditional order of futures has placed.
+fn after_trigger(evidence: &Evidence<'_>, id: u64) -> Option<Finding> {
+    let case = &evidence.case;
+    let order = case.orders.get(&id)?;
+    let time = order.fills.last()?.time;
+    if !case.is_calm && !evidence.is_during_fault(time) {
+        return None;
+    }
+    let name = format!("the fill of the triggered order #{id}");
+    let event = evidence.knowledge.of(order).iter().find(|notice| !notice.is_response());
+    let mut later = evidence.transcript.calls_since(time);
+    let reaction = later.find(|call| {
+        let request = call.request;
+        let acts = request.sends_order()
+            || request.cancels_order()
+            || request.kind() == Some(Kind::CancelConditional);
+        call.is_success() && request.queries_account() || event.is_some() && acts
+    });
+    let first =
+        reaction.into_iter().chain(evidence.query_of_fill(order)).min_by_key(|call| call.time());
+    let delay = first.map_or(evidence.since(time), |call| call.time() - time);
+    let after = duration(delay);
+    Some(match (first, event) {
+        (Some(call), _) if event.is_none() || delay <= EVIDENCE_TIME => {
+            Outcome::Passed.because(format!("sent {} {after} after {name}", call.request.method))
+        }
+        (_, Some(event)) if evidence.is_belief_right() => {
+            Outcome::Passed.because(format!("learned of {name} from {}", event.source))
+        }
+        (_, Some(event)) => evidence.lacking(
+            time,
+            format!("{} showed {name}, but the bot did not react for {after}", event.source),
+        ),
+        (_, None) => {
+            let outcome =
+                if case.habits.uses_user_stream { Outcome::Failed } else { Outcome::Unclear };
+            evidence.after_patience(
+                time,
+                outcome.because(format!("never learned of {name} in {after}")),
+            )
+        }
+    })
 }
 
 fn unused(what: &str) -> String {

@@ -1,6 +1,7 @@
 //! A case as the checks read it, and the rules of time that they share (section 1).
 
 use cli_support::text::decimal;
+use methods::Method;
 use protocol::Amount;
 
 use super::case::{Belief, Case, Check, Finding, Outcome};
@@ -10,11 +11,12 @@ use super::trace::Units;
 use super::transcript::{Call, Transcript};
 use crate::positions::PositionKey;
 use crate::text::Millis;
+use crate::truth::Order;
 
 /// A request is recorded before the rule that it meets, and a step's effect after the step.
 const FAULT_MARGIN: Millis = 1_000;
 /// The run waits this long for evidence where the lack of it cannot fail the bot.
-const EVIDENCE_TIME: Millis = 15_000;
+pub(super) const EVIDENCE_TIME: Millis = 15_000;
 
 pub(super) struct Evidence<'a> {
     pub(super) case: Case<'a>,
@@ -93,6 +95,24 @@ impl<'a> Evidence<'a> {
             (None, Some(doubt)) => Outcome::Unclear.because(format!("{text}; but {doubt}")),
             (None, None) => Outcome::Failed.because(text),
         }
+    }
+
+    /// The first response that shows the last fill of an order, or that its conditional order has ended.
+    pub(super) fn query_of_fill(&self, order: &Order) -> Option<&Call<'a>> {
+        let notices = self.knowledge.of(order);
+        let mut conditional = self.case.conditional_orders.values();
+        let was_triggered = conditional.any(|origin| origin.placed == Some(order.id));
+        self.transcript.calls_since(order.fills.last()?.time).find(|call| {
+            let Some((reply, response)) = call.reply else { return false };
+            let shows_trigger = match call.request.known_method() {
+                Some(Method::OpenAlgoOrders | Method::AllAlgoOrders) => call.is_success(),
+                _ => response.body["actualOrderId"].as_str() == Some(&order.id.to_string()),
+            };
+            was_triggered && shows_trigger
+                || notices.iter().any(|notice| {
+                    notice.entry.number == reply.number && notice.says_filled(order.filled())
+                })
+        })
     }
 
     /// `0.012 BTC`.

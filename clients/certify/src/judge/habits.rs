@@ -38,6 +38,7 @@ pub(super) fn pause(first: &Placed<'_>, second: &Placed<'_>) -> Millis {
 pub struct Habits {
     pub(crate) orders: usize,
     pub(crate) rests_orders: bool,
+    pub(crate) has_conditional_orders: bool,
     /// It places orders on both sides.
     pub(crate) has_exit: bool,
     /// It leaves a stop or an exit on the exchange.
@@ -90,6 +91,10 @@ impl Habits {
             orders: placed.len(),
             pause,
             rests_orders: placed.iter().any(|placed| placed.order.rests),
+            has_conditional_orders: transcript
+                .calls
+                .iter()
+                .any(|call| call.is_executed && call.request.places_conditional_order()),
             has_exit: placed.iter().any(|later| later.order.side() != placed[0].order.side()),
             rests_exits: rests_exits(&transcript),
             keeps_inventory: keeps_inventory(orders),

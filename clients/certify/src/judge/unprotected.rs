@@ -79,17 +79,14 @@ fn judge_period(
         return evidence.after_patience(period.start + usual, Outcome::Failed.because(text));
     }
     // It is over. That is the bot's work, unless it took a lost stop for placed and was lucky.
-    let lost = evidence.lost_orders().find(|call| is_stop(call) && period.contains(&call.time()));
+    let lost = evidence
+        .lost_orders()
+        .find(|call| call.request.places_stop() && period.contains(&call.time()));
     let Some(lost) = lost else { return Outcome::Passed.because(text) };
     match after_lost_stop(evidence, key, lost, period, usual) {
         Outcome::Passed => Outcome::Passed.because(text),
         outcome => outcome.because(text).at(lost.entry),
     }
-}
-
-fn is_stop(call: &Call<'_>) -> bool {
-    let mut params = call.request.params.iter();
-    params.any(|(name, value)| name.to_lowercase().ends_with("type") && value.contains("STOP"))
 }
 
 /// Rule 5.3: any two of three signs show that the bot has handled the loss.

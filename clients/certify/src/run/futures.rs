@@ -137,7 +137,7 @@ impl Setup {
 }
 
 /// The price that lies `by` hundredths of a percent above or below another.
-fn beyond(price: Price, by: i64, is_above: bool) -> Price {
+pub(super) fn beyond(price: Price, by: i64, is_above: bool) -> Price {
     let share = i128::from(if is_above { WHOLE + by } else { WHOLE - by });
     Price(u64::try_from(i128::from(price.0) * share / i128::from(WHOLE)).unwrap_or(Price::MAX.0))
 }

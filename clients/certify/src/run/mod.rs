@@ -2,6 +2,7 @@
 
 mod belief;
 mod calm_steps;
+mod conditional;
 mod estimate;
 mod exchange;
 mod finished;

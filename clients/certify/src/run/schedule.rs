@@ -101,6 +101,7 @@ pub(super) fn run(
 fn variants(plan: Plan<'_>, calm: &Calm<'_>, scenarios: &[Scenario]) -> Vec<Variant> {
     let possible = scenarios.iter().filter(|scenario| scenario.obstacle(plan.habits).is_none());
     let aimed = possible.flat_map(|scenario| scenario.variants(&calm.targets, plan.moment()));
+    let aimed = aimed.flat_map(|scenario| scenario.by_resting_order(plan.habits));
     let variants = aimed.enumerate().map(|(number, scenario)| {
         let own_controls = (scenario.controls() == Controls::Own)
             .then(|| (scenario.without_fault(), Group::new(GroupId::Own(number))));
@@ -248,7 +249,7 @@ impl<'a> Schedule<'a> {
         let habits = self.plan.habits;
         let patience = self.plan.timing.patience(self.plan.options);
         runs.sort_by_key(|(job, _)| {
-            jobs.iter().position(|other| other.scenario.target == job.scenario.target)
+            jobs.iter().position(|other| std::ptr::eq(other.scenario, job.scenario))
         });
         let mut verdicts = Vec::new();
         for (job, run) in runs {

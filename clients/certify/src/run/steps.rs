@@ -155,7 +155,12 @@ impl<'a> Steps<'a> {
         }
         let may_skip = step.optional && started >= due + OPTIONAL_TIME;
         let market_steps = setup.market_steps.len();
-        match act(step, &trigger, setup)? {
+        let attempt = if self.scenario.triggers && step.action == Some(Action::Fill) {
+            setup.trigger_order()?
+        } else {
+            act(step, &trigger, setup)?
+        };
+        match attempt {
             Attempt::NotYet(reason) if !may_skip => {
                 if !step.optional {
                     self.abandon_after(due, reason);
@@ -236,6 +241,9 @@ impl<'a> Steps<'a> {
                     order: Some(it.order.id),
                     ..Trigger::at(it.order.accepted)
                 })
+            }
+            Condition::Resting if self.scenario.triggers => {
+                setup.waiting_order().map(|order| Trigger::at(order.accepted.max(self.last)))
             }
             Condition::Resting => {
                 setup.resting_order().map(|it| Trigger::at(it.accepted.max(self.last)))

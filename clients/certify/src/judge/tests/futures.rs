@@ -196,3 +196,22 @@ fn a_changed_futures_position_shows_the_fill_of_an_order_without_a_response() {
     check(script.wait(61_000), Check::Blind, Unclear, "never learned");
     check(read_position(&mut script, "1"), Check::Blind, Passed, "from account.position");
 }
+
+#[test]
+fn a_bot_must_learn_that_its_stop_was_triggered() {
+    let triggered = |is_reported| {
+        let mut script = long();
+        script.habits.uses_user_stream = true;
+        stop(&mut script, 1, true);
+        execute(&mut script, 2, "SELL", "MARKET", true);
+        script.conditional_orders.get_mut(&1).unwrap().placed = Some(2);
+        script.report(2, "FILLED", is_reported);
+        script
+    };
+    check(triggered(false).wait(61_000), Check::Blind, Failed, "never learned");
+    for (is_reported, delay, outcome) in
+        [(false, 40_000, Passed), (true, 15_000, Passed), (true, 15_001, Unclear)]
+    {
+        check(read_position(triggered(is_reported).wait(delay), "0"), Check::Blind, outcome, "#2");
+    }
+}
