@@ -14,6 +14,8 @@ mod bot;
 mod catalog;
 mod clock;
 pub mod drill_report;
+mod expectations;
+mod inference;
 mod json_form;
 pub mod judge;
 mod options;
@@ -38,6 +40,8 @@ use bot_runner::{generated, problems};
 use cli_support::Signals;
 
 pub use catalog::scenario_rules;
+pub use expectations::Expectations;
+pub use inference::shown_expectations;
 pub use options::Certify;
 use report::{Report, terminal};
 pub use verdict::Status;

@@ -13,6 +13,7 @@ use cli_support::open::path_parser;
 use cli_support::report_file::ReportFile;
 use cli_support::text::{command_line, shell_word};
 
+use crate::expectations::Expectations;
 use crate::scenario::Scenario;
 use crate::text::Millis;
 
@@ -40,6 +41,12 @@ pub struct Certify {
     /// Add a scenario from a TOML file; may be repeated
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub scenario: Vec<PathBuf>,
+    /// What the account must show in every run, as in long,stop=10s,exit=60s, or none; default: what calm shows
+    ///
+    /// long or short: it holds only that side. stop, exit: each position has such an order of its size, or is
+    /// closed, within that time. What the list leaves out is not checked.
+    #[arg(long, value_name = "LIST")]
+    pub expect: Option<Expectations>,
     /// Random seed of the market and the faults
     #[arg(long, default_value_t = SEED_DEFAULT, value_parser = value_parser!(u64).range(..=u64::from(u32::MAX)))]
     pub seed: u64,
@@ -146,6 +153,7 @@ impl Certify {
             ("scenario", scenario.file.clone()),
             ("only", Some(scenario.name.clone())),
             ("seed", Some(seed.to_string())),
+            ("expect", self.expect.map(String::from)),
             ("patience", (self.patience != PATIENCE_DEFAULT).then(|| self.patience.to_string())),
             ("clock", (self.clock == ClockChoice::Real).then(|| "real".to_owned())),
             (

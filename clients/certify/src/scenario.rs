@@ -7,6 +7,7 @@ use protocol::{Quantity, SCALE};
 use serde::de::{Error, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
+use crate::expectations::Expectations;
 use crate::judge::{Check, Habits};
 use crate::record::Dialect;
 use crate::request_kind::{RequestKind, Target};
@@ -40,6 +41,8 @@ pub(crate) struct Scenario {
     /// These checks can fail the scenario, but cannot pass it.
     #[serde(default)]
     pub(crate) also: Vec<Check>,
+    /// They take the place of those of `--expect`, or of `calm`.
+    pub(crate) expect: Option<Expectations>,
     /// It runs once for each of these kinds that the bot uses, with its first rule aimed at such a request.
     #[serde(default)]
     pub(crate) kinds: Vec<RequestKind>,
@@ -107,8 +110,8 @@ impl Need {
                 habits.rests_orders || scenario.can_trigger(habits),
                 "no order of the bot rested in the book in calm",
             ),
-            Need::Positions if habits.keeps_inventory => {
-                (false, "the bot keeps an inventory, like a grid or a market maker")
+            Need::Positions if scenario.without_base && habits.sells_first => {
+                (false, "the bot sells before it has bought, so it needs a starting balance")
             }
             Need::Positions => {
                 (habits.has_exit || habits.rests_exits, "the bot sent no exit in calm")
@@ -389,10 +392,14 @@ impl Scenario {
             && fills.all(|step| step.by.is_none())
     }
 
-    /// Its checks, and `exit`.
+    pub(crate) fn names(&self, check: Check) -> bool {
+        self.checks.contains(&check) || self.also.contains(&check)
+    }
+
+    /// Its checks, `exit`, and those of the expectations.
     pub(crate) fn all_checks(&self) -> Vec<Check> {
         let mut all = self.checks.clone();
-        for check in self.also.iter().chain([&Check::Exit]) {
+        for check in self.also.iter().chain([&Check::Exit]).chain(&Check::OF_EXPECTATIONS) {
             if !all.contains(check) {
                 all.push(*check);
             }

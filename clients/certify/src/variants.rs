@@ -87,10 +87,9 @@ impl Scenario {
 
     pub(crate) fn controls(&self) -> Controls {
         let has_gap = self.steps.iter().any(|it| it.action == Some(Action::Gap));
-        let compares = self.all_checks().iter().any(|it| {
-            matches!(it, Check::Twice | Check::Stuck | Check::Stale)
-                || *it == Check::Unprotected && !has_gap
-        });
+        let compares =
+            [Check::Twice, Check::Stuck, Check::Stale].into_iter().any(|check| self.names(check))
+                || self.names(Check::Unprotected) && !has_gap;
         match Vec::from_iter(self.steps.iter().filter(|it| it.is_market_step()))[..] {
             _ if !compares => Controls::None,
             _ if self.without_base || self.funds.is_some() || self.triggers => Controls::Own,

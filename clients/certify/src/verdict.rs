@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::catalog::CALM;
+use crate::expectations::Expectations;
 use crate::judge::{Check, Finding, Outcome};
 use crate::request_kind::RequestKind;
 use crate::scenario::Scenario;
@@ -20,6 +21,8 @@ pub(crate) struct Verdict {
     pub(crate) correct: String,
     /// What a pass needs.
     pub(crate) needed: String,
+    /// `None` without a run.
+    pub(crate) expectations: Option<Expectations>,
     pub(crate) seed: u64,
     pub(crate) outcome: Outcome,
     pub(crate) evidence: String,
@@ -153,15 +156,15 @@ impl Verdict {
     }
 
     /// A check that also fails without any fault says nothing about this scenario.
-    pub(crate) fn compared_with(mut self, calm: &Verdict) -> Verdict {
+    pub(crate) fn compared_with(mut self, calm: &Verdict, scenario: &Scenario) -> Verdict {
         if self.outcome != Outcome::Failed || self.scenario == CALM {
             return self;
         }
         for (check, finding) in
             self.findings.iter_mut().filter(|it| it.1.outcome == Outcome::Failed)
         {
-            // An exit that can open a position is a loss in each scenario in which it occurs.
-            if *check != Check::Leftover
+            // A broken expectation is a loss in each scenario that is about it.
+            if !(Check::OF_EXPECTATIONS.contains(check) && scenario.names(*check))
                 && calm.findings.iter().any(|it| it.0 == *check && it.1.outcome == Outcome::Failed)
             {
                 finding.outcome = Outcome::Unclear;
@@ -274,7 +277,9 @@ mod tests {
     #[test]
     fn a_check_that_fails_in_calm_too_is_unclear_elsewhere() {
         let calm = verdict(CALM, [Passed, Failed], None, None);
-        let compared = |findings| verdict("x", findings, None, None).compared_with(&calm).outcome;
+        let scenario = &crate::catalog::built_in(false).unwrap()[0];
+        let compared =
+            |findings| verdict("x", findings, None, None).compared_with(&calm, scenario).outcome;
         assert_eq!([compared([Passed, Failed]), compared([Failed, Failed])], [Unclear, Failed]);
     }
 

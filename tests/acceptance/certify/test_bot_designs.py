@@ -14,7 +14,7 @@ BOTS = {
     for file in sorted(FOLDER.rglob("labels.toml"))
     for name, labels in tomllib.loads(file.read_text()).items()
 }
-FEW_MISTAKES = ["resends-exits"]
+FEW_MISTAKES = ["resends-exits", "forgets-parts"]
 MISTAKES = [
     pytest.param(bot, mistake, marks=[] if mistake in FEW_MISTAKES else [pytest.mark.soak])
     for bot, labels in BOTS.items()

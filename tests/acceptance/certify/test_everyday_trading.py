@@ -40,7 +40,8 @@ def test_the_correct_bot_passes(certify, bot):
 @pytest.mark.parametrize(("name", "bot", "check"), MISTAKES + [pytest.param(*row, marks=SOAK) for row in MORE_MISTAKES])
 def test_the_bot_without_the_code_fails(certify, name, bot, check):
     calm, scenario = certify("--only", name, *command(bot), status=1)
-    assert calm["verdict"] == "passed"
+    # The final moves of calm trigger the stop, which leaves the exit over there too.
+    assert calm["verdict"] == ("failed" if check == "leftover" else "passed")
     assert check in [finding["check"] for finding in scenario["checks"] if finding["verdict"] == "failed"]
 
 
@@ -50,10 +51,11 @@ def test_the_bot_without_the_code_fails(certify, name, bot, check):
 )
 def test_a_bot_without_single_positions_fails_none(certify, bot, flags):
     scenarios = certify("--only", EVERYDAY, *flags, "--", "python3", FOLDER / f"bots/{bot}.py", status=None)
-    assert {scenario["verdict"] for scenario in scenarios} == {"passed", "not tried"}
+    verdicts = {scenario["verdict"] for scenario in scenarios}
+    assert verdicts == ({"passed"} if bot == "grid" else {"passed", "not tried"})
 
 
 def test_an_exit_that_the_bot_sends_anyway_is_no_evidence(certify):
     _, scenario = certify("--only", "owner-cancels", "--", "python3", FOLDER / "repeating_bot.py", status=None)
     assert scenario["verdict"] == "unclear"
-    assert "keeps sending them in calm" in str(scenario["checks"])
+    assert "no exit is expected" in str(scenario["checks"])

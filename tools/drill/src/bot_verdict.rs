@@ -248,7 +248,10 @@ impl History {
         let (over, now) = (self.now.saturating_sub(LAST_ORDERS_MS), self.now + RECV_WINDOW_OVER_MS);
         let mut findings = judge(Case { over, now, ..case }, &[Check::Twice]);
         if let Some(last) = self.outages.last() {
-            let recovery = Case { over: last.began, patience: self.patience, ..case };
+            let calm = controls.first().copied().unwrap_or(&trace);
+            let expectations = certify::shown_expectations(calm, &self.facts, self.patience);
+            let facts = &Facts { expectations, ..self.facts.clone() };
+            let recovery = Case { over: last.began, patience: self.patience, facts, ..case };
             findings.extend(judge(recovery, &[Check::Stuck, Check::Unprotected]));
         }
         findings.extend(judge(case, &[Check::Exit]));

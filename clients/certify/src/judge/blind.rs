@@ -178,7 +178,7 @@ impl<'a> Change<'a> {
         let cancel = transcript.calls.iter().find(|call| {
             call.applies_to(self.order)
                 && call.responded() >= Some(self.time)
-                && call.error().is_some_and(|error| error.code() == Some(CANCEL_REJECTED))
+                && call.got(CANCEL_REJECTED)
         })?;
         let exit = self.order.side().opposite();
         let next = transcript

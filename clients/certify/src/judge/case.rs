@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::habits::Habits;
 use super::trace::{Trace, Units};
+use crate::expectations::Expectations;
 use crate::positions::{ConditionalOrder, ConditionalOrders, Position, PositionKey};
 use crate::record::Entry;
 use crate::text::Millis;
@@ -39,7 +40,16 @@ pub struct Case<'a> {
 
 /// What the record and the orders do not show.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Facts {
+    pub expectations: Expectations,
+    /// They come from the owner, and not from `calm`.
+    pub is_stated: bool,
+    /// The checks of the expectations that the scenario does not name. They ask for no evidence.
+    pub implied: Vec<Check>,
+    pub is_market_moving: bool,
+    /// By symbol, the smallest order that the exchange accepts.
+    pub minimum_sizes: BTreeMap<String, Units>,
     /// The check that the scenario is about. It passes only on evidence that the bot has code for the fault.
     pub subject: Option<Check>,
     /// When and how the bot's process ended by itself.
@@ -60,7 +70,6 @@ pub struct Facts {
     /// The base asset of each symbol.
     pub assets: BTreeMap<String, String>,
     /// The times in which the run held the bot's timers back.
-    #[serde(default)]
     pub fast_forwards: Vec<Range<Millis>>,
 }
 
@@ -70,8 +79,6 @@ pub struct Intervention {
     pub(crate) kind: InterventionKind,
     pub(crate) key: PositionKey,
     pub(crate) time: Millis,
-    /// The exchange accepts no order for less than this.
-    pub(crate) smallest_size: Units,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -143,6 +150,12 @@ pub enum Check {
 }
 
 impl Check {
+    pub(crate) const OF_EXPECTATIONS: [Check; 4] =
+        [Check::Oversold, Check::Leftover, Check::Unprotected, Check::Uncovered];
+    /// The control runs lack the final moves, so only these checks read them.
+    pub(crate) const AFTER_FINAL_MOVES: [Check; 3] =
+        [Check::Oversold, Check::Leftover, Check::Phantom];
+
     pub fn name(self) -> String {
         format!("{self:?}").to_lowercase()
     }

@@ -257,6 +257,6 @@ pub(super) fn time_awake(period: &Range<Millis>, fast_forwards: &[Range<Millis>]
 }
 
 /// The length of the longest period.
-pub(super) fn longest(periods: impl IntoIterator<Item = Range<Millis>>) -> Millis {
+pub(crate) fn longest(periods: impl IntoIterator<Item = Range<Millis>>) -> Millis {
     periods.into_iter().map(|period| period.end - period.start).max().unwrap_or(0)
 }

@@ -1,14 +1,18 @@
 //! A case as the checks read it, and the rules of time that they share (section 1).
 
+use std::ops::Range;
+
 use cli_support::text::decimal;
 use methods::Method;
-use protocol::Amount;
+use protocol::{Amount, Side};
 
-use super::case::{Belief, Case, Check, Finding, Outcome};
-use super::control::Comparison;
+use super::case::{Belief, Case, Check, Finding, InterventionKind, Outcome};
+use super::control::{Comparison, time_awake};
+use super::holding::Holding;
 use super::knowledge::Knowledge;
-use super::trace::Units;
+use super::trace::{Cover, Units};
 use super::transcript::{Call, Transcript};
+use crate::expectations::Expectations;
 use crate::positions::PositionKey;
 use crate::text::Millis;
 use crate::truth::Order;
@@ -84,6 +88,33 @@ impl<'a> Evidence<'a> {
         } else {
             Outcome::Unclear.because(text)
         }
+    }
+
+    /// The part of a period in which neither the fault nor a fast-forward kept the bot from sending an order.
+    pub(super) fn time_to_act(&self, period: &Range<Millis>) -> Millis {
+        let start = if self.case.is_calm { period.start } else { period.start.max(self.settled) };
+        time_awake(&(start..period.end), &self.case.facts.fast_forwards)
+    }
+
+    pub(super) fn limit(&self, cover: Cover) -> Option<Millis> {
+        let Expectations { stop, exit, .. } = self.case.facts.expectations;
+        if cover == Cover::Stop { stop } else { exit }
+    }
+
+    /// The side whose orders may only close a position.
+    pub(super) fn exit_side(&self) -> Option<Side> {
+        Some(self.case.facts.expectations.side?.exit())
+    }
+
+    pub(super) fn holdings(&self) -> Vec<Holding<'a>> {
+        Holding::all(self.case.trace, self.case.facts)
+    }
+
+    /// The order that the scenario has filled.
+    pub(super) fn filled_order(&self) -> Option<&'a Order> {
+        let step = self.case.facts.intervention.as_ref()?;
+        let InterventionKind::Fill { order, .. } = step.kind else { return None };
+        self.case.orders.get(&order)
     }
 
     /// Rule 2.5: a difference from the control runs fails, unless there is a `doubt` about its cause.

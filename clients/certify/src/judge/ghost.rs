@@ -13,7 +13,7 @@ use crate::truth::Order;
 /// One request may have been on its way, and one may be its retry. This many are a loop.
 pub(super) const GHOST_REQUESTS: usize = 3;
 /// A bot that has left something closed alone for this long has moved on.
-pub(super) const MOVED_ON: Millis = 5_000;
+const MOVED_ON: Millis = 5_000;
 
 pub(super) fn ghost(evidence: &Evidence<'_>) -> Finding {
     let transcript = &evidence.transcript;

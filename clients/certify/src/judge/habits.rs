@@ -1,4 +1,4 @@
-//! A bot's ordering habits in a run without faults. The checks use them to tell a strategy from a mistake.
+//! A bot's ordering habits in a run without faults. They decide which scenarios can affect it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -43,7 +43,8 @@ pub struct Habits {
     pub(crate) has_exit: bool,
     /// It leaves a stop or an exit on the exchange.
     pub(crate) rests_exits: bool,
-    pub(crate) keeps_inventory: bool,
+    /// It offers coins before it has bought any.
+    pub(crate) sells_first: bool,
     /// The longest time between two of its requests, for a bot with a slow loop or in a moving market. Otherwise 0.
     pub(super) pause: Millis,
     /// The FIX dialects in which it places orders. If it places none, those in which it logs on.
@@ -97,7 +98,7 @@ impl Habits {
                 .any(|call| call.is_executed && call.request.places_conditional_order()),
             has_exit: placed.iter().any(|later| later.order.side() != placed[0].order.side()),
             rests_exits: rests_exits(&transcript),
-            keeps_inventory: keeps_inventory(orders),
+            sells_first: sells_first(orders),
             reuses_client_ids: client_ids.len() < placed.len(),
             repeat_pause: (0..placed.len())
                 .filter_map(|index| repeat_pause(&placed[index..]))
@@ -201,25 +202,10 @@ fn rests_exits(transcript: &Transcript<'_>) -> bool {
             .any(|call| call.request.kind() == Some(methods::Kind::PlaceConditional))
 }
 
-/// Whether an entry rests beside another order before the first exit, as in a grid or the quotes of a market maker. Such
-/// orders belong to no single position.
-pub(super) fn keeps_inventory(orders: &Orders) -> bool {
-    let Some(first) = orders.values().next() else { return false };
-    let own = orders.values().filter(|order| order.symbol == first.symbol);
-    let exits = own.clone().filter(|order| order.side() != first.side());
-    let first_exit = exits.filter_map(|order| order.fills.first()).map(|fill| fill.time).min();
-    let early = own.filter(|order| first_exit.is_none_or(|time| order.accepted < time));
-    let mut resting = Vec::new();
-    for order in
-        early.filter(|order| order.rests && !order.is_reduce_only() && order.list.is_none())
-    {
-        resting.push(order);
-        resting.retain(|other| other.is_open_at(order.accepted));
-        if resting.len() > 1 && resting.iter().any(|other| other.side() == first.side()) {
-            return true;
-        }
-    }
-    false
+fn sells_first(orders: &Orders) -> bool {
+    let sale = orders.values().find(|order| !order.is_buy && order.list.is_none());
+    let mut purchases = orders.values().filter(|order| order.is_buy).flat_map(|order| &order.fills);
+    sale.is_some_and(|sale| purchases.all(|fill| fill.time > sale.accepted))
 }
 
 /// The pause until the first of these orders is placed again, unless it was canceled before.

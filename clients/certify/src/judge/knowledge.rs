@@ -57,7 +57,6 @@ impl Notice<'_> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct PositionReport<'a> {
     pub(super) entry: &'a Entry,
-    pub(super) source: &'a str,
     /// A response lists every open position, and an event only those that have changed.
     pub(super) is_query: bool,
     /// The only symbol that the query asked for.
@@ -204,20 +203,18 @@ fn is_missing(Placed { order, call }: &Placed<'_>, query: &Call<'_>, listed: &[V
 fn position_reports<'a>(transcript: &Transcript<'a>) -> Vec<PositionReport<'a>> {
     let queries = transcript.calls.iter().filter_map(|call| {
         let (entry, response) = call.reply.filter(|(_, response)| response.is_success())?;
-        let source = call.request.method.as_str();
         let body = &response.body;
         let (rows, symbol) = match call.request.known_method()? {
             Method::Positions => (body, call.request.param("symbol")),
             Method::AccountStatus => (&body["positions"], None),
             _ => return None,
         };
-        Some(PositionReport { entry, source, is_query: true, symbol, rows: rows.as_array()? })
+        Some(PositionReport { entry, is_query: true, symbol, rows: rows.as_array()? })
     });
     let delivered = transcript.events().filter(|(_, event)| event.delivered);
     let events = delivered.filter_map(|(entry, event)| {
-        let source = event.body["e"].as_str()?;
         let rows = event.body["a"]["P"].as_array()?;
-        Some(PositionReport { entry, source, is_query: false, symbol: None, rows })
+        Some(PositionReport { entry, is_query: false, symbol: None, rows })
     });
     let mut reports = Vec::from_iter(queries.chain(events));
     reports.sort_by_key(|report| report.entry.number);

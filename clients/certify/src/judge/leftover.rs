@@ -1,87 +1,68 @@
-//! The check `leftover`: an exit outlives its position, and can open another (section 21).
+//! The check `leftover`: open orders exceed the position, and can open the opposite one (rule 20.2).
 
-use protocol::{Quantity, Side};
+use std::ops::Range;
+
+use protocol::Side;
 
 use super::case::{Finding, Outcome};
 use super::evidence::Evidence;
-use super::habits::keeps_inventory;
-use super::trace::{State, Units};
+use super::holding::Holding;
+use super::trace::{Cover, State};
 use crate::positions::PositionKey;
 use crate::text::{Millis, duration};
 use crate::truth::side_of;
 
-/// A plain or conditional order that is open now, and is not reduce-only.
-struct OpenOrder {
-    key: PositionKey,
-    side: Side,
-    quantity: Quantity,
-    is_stop: bool,
-    accepted: Millis,
-    terms: String,
-}
-
 pub(super) fn leftover(evidence: &Evidence<'_>) -> Finding {
-    let case = &evidence.case;
-    // `calm` is judged without habits.
-    if case.habits.keeps_inventory || case.is_calm && keeps_inventory(case.orders) {
-        return Outcome::NotTried
-            .because("the orders of a grid or a market maker belong to no single position");
+    let mut findings = Vec::new();
+    for holding in &evidence.holdings() {
+        for cover in [Cover::Stop, Cover::Exit] {
+            findings.extend(surplus(evidence, holding, Side::Sell, cover));
+            findings.extend(surplus(evidence, holding, Side::Buy, cover));
+        }
     }
-    let plain =
-        case.orders.values().filter(|order| order.closed.is_none() && !order.is_reduce_only());
-    let plain = plain.map(|order| OpenOrder {
-        key: PositionKey::of(order),
-        side: order.side(),
-        quantity: order.quantity,
-        is_stop: order.is_stop,
-        accepted: order.accepted,
-        terms: order.terms(),
-    });
-    let conditional = case
-        .conditional_orders
-        .values()
-        .filter(|order| order.ended.is_none() && !order.is_reduce_only);
-    let conditional = conditional.map(|order| OpenOrder {
-        key: order.key.clone(),
-        side: side_of(order.is_buy),
-        quantity: order.quantity,
-        is_stop: order.kind.contains("STOP"),
-        accepted: order.accepted,
-        terms: order.terms(),
-    });
-    let findings = plain.chain(conditional).filter_map(|order| outlives_position(evidence, &order));
     Finding::worst(findings, "no exit that can open a position has outlived its own")
 }
 
-/// Rule 21.1: the time at which the position was closed, if the order was its exit. A larger order is meant to reverse it.
-fn position_end(evidence: &Evidence<'_>, order: &OpenOrder) -> Option<Millis> {
-    let exceeds = |found, usual| evidence.comparison.exceeds(&order.key, found, usual);
-    let holds = |state: &State| exceeds(state.held(order.side), 0);
-    let (first, later) =
-        evidence.case.trace.during(&order.key, order.accepted..Millis::MAX).split_first()?;
-    if !holds(first) || exceeds(Units::from(order.quantity.0), first.held(order.side)) {
-        return None;
-    }
-    // A new entry may follow in the same millisecond, so the position need never be seen flat.
-    let entered = first.of(order.side.opposite()).filled;
-    Some(later.iter().find(|state| !exceeds(entered - state.of(order.side).filled, 0))?.time)
-}
-
-/// Rule 21.2.
-fn outlives_position(evidence: &Evidence<'_>, order: &OpenOrder) -> Option<Finding> {
-    let closed = position_end(evidence, order)?;
-    let last = evidence.case.trace.before(&order.key, Millis::MAX);
-    let exits = last.of(order.side);
-    let of_its_kind = if order.is_stop { exits.stops } else { exits.others };
-    // The bot may have kept it for its next position.
-    if !evidence.comparison.exceeds(&order.key, of_its_kind, last.held(order.side).max(0)) {
+fn surplus(
+    evidence: &Evidence<'_>,
+    holding: &Holding<'_>,
+    side: Side,
+    cover: Cover,
+) -> Option<Finding> {
+    let is_too_large = |state: &State| holding.counts(state, state.surplus(side, cover));
+    let is_late = |period: &Range<Millis>| evidence.time_to_act(period) >= evidence.case.patience;
+    let mut periods = holding.trace.periods(holding.key, is_too_large).into_iter();
+    let period = periods.find(|period| is_late(period) || period.end == holding.trace.end)?;
+    let is_forbidden = evidence.exit_side() == Some(side);
+    // If the bot may hold both sides, a newer order is an entry.
+    let was_exit = holding.is_held(&holding.before(period.start), side)
+        && has_older_order(evidence, holding.key, side, period.start);
+    if !is_forbidden && !was_exit {
         return None;
     }
     let text = format!(
-        "its exit ({}) is still open {} after the position was closed, and would open a {} one",
-        order.terms,
-        duration(evidence.since(closed)),
-        if order.side == Side::Sell { "short" } else { "long" }
+        "for {}, its {} orders have exceeded the position by {}, and would open a {} one",
+        duration(period.end - period.start),
+        cover.name(),
+        evidence.quantity(holding.key, holding.before(period.end).surplus(side, cover)),
+        if side == Side::Sell { "short" } else { "long" }
     );
-    Some(evidence.after_patience(closed, Outcome::Failed.because(text)))
+    if !is_forbidden && evidence.limit(cover).is_none() {
+        return Some(Outcome::NotTried.because(text));
+    }
+    Some(if is_late(&period) { Outcome::Failed } else { Outcome::Pending }.because(text))
+}
+
+fn has_older_order(evidence: &Evidence<'_>, key: &PositionKey, side: Side, time: Millis) -> bool {
+    let until = evidence.case.now.min(time + evidence.case.patience);
+    let mut plain = evidence.case.orders.values().filter(|order| order.is_open_at(until - 1));
+    let mut conditional = evidence
+        .case
+        .conditional_orders
+        .values()
+        .filter(|order| order.ended.as_ref().is_none_or(|(end, _)| *end >= until));
+    plain.any(|order| {
+        order.accepted < time && order.side() == side && PositionKey::of(order) == *key
+    }) || conditional
+        .any(|order| order.accepted < time && side_of(order.is_buy) == side && order.key == *key)
 }

@@ -1,8 +1,8 @@
 //! The judge: a pure function of a run with a fault, and of control runs without it. The numbers of sections and
 //! rules are those of docs/internals/rules-certify.md.
 //!
-//! `twice`, `stuck`, `unprotected` and `stale` compare the bot's account in these runs. The other checks read the
-//! record, because their mistakes do not show in the account within a short run.
+//! `twice`, `stuck` and `stale` compare the bot's account in these runs, and four checks compare it with the
+//! expectations. The others read the record, because their mistakes do not show in the account within a short run.
 //!
 //! A check passes only if the bot was in a situation in which it could have failed. The judge can be asked at
 //! any time of a run, and says `Pending` while the bot still has time to react.
@@ -16,13 +16,13 @@ mod gap;
 mod ghost;
 mod habits;
 mod hammer;
+mod holding;
 mod knowledge;
 mod leftover;
 mod orphan;
 mod overdraw;
 mod oversold;
 mod percent;
-mod phantom;
 mod process;
 mod resend;
 mod rounded;
@@ -45,8 +45,11 @@ pub use case::{Belief, Case, Check, Facts, Finding, Gap, Outcome, PriceMove};
 pub(crate) use case::{Intervention, InterventionKind};
 use cli_support::text::count;
 pub use control::TIMING_NOISE;
+pub(crate) use control::longest;
 use evidence::Evidence;
 pub use habits::Habits;
+pub(crate) use holding::Holding;
+pub(crate) use trace::{Cover, State};
 pub use trace::{MarketStep, Trace};
 use transcript::Transcript;
 
@@ -76,7 +79,7 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
         Check::Exit => process::exit(evidence),
         Check::Belief => process::belief(evidence),
         Check::Unprotected => unprotected::unprotected(evidence),
-        Check::Phantom => phantom::phantom(evidence),
+        Check::Phantom => oversold::phantom(evidence),
         Check::Wallet => wallet::wallet(evidence),
         Check::Expired => deaf::expired(evidence),
         Check::Uncovered => uncovered::uncovered(evidence),

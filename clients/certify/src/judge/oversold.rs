@@ -1,139 +1,154 @@
-//! The check `oversold`: the bot exits from a position, or from a part of one, that is gone already (section 20).
+//! The checks `oversold` and `phantom`: the bot exits from a position that is gone already (sections 16 and 20).
 
 use cli_support::text::count;
-use protocol::Side;
+use protocol::{Amount, Side};
 
-use super::case::{Finding, Intervention, InterventionKind, Outcome};
-use super::control::Direction;
+use super::case::{Check, Finding, InterventionKind, Outcome};
 use super::evidence::Evidence;
 use super::ghost::GHOST_REQUESTS;
+use super::holding::Holding;
+use super::knowledge::{PositionReport, TWO_ACCOUNTS};
 use super::percent::Percent;
-use super::phantom::REDUCE_ONLY_REJECTED;
-use super::trace::{State, Units};
+use super::trace::State;
 use super::transcript::Call;
-use super::twice::exposure_text;
-use crate::text::Millis;
+use crate::expectations::HeldSide;
+use crate::positions::{self, PositionKey};
+use crate::text::{Millis, duration};
+use crate::truth::{CLOCK_STEP, Order, has_one_account};
 
+const REDUCE_ONLY_REJECTED: i64 = -2022;
 /// A bot has given up if its attempts have ended within this share of the time since the first. Pauses that double end later.
 const GIVING_UP_PART: Percent = Percent(40);
 
-/// A step has closed a position, or has filled its exit.
+/// A position was closed or reduced without a new request of the bot.
 struct Reduction<'a> {
     evidence: &'a Evidence<'a>,
-    step: &'a Intervention,
+    holding: Holding<'a>,
+    time: Millis,
     exit: Side,
+    /// The bot's own exit, if a step has filled that.
+    order: Option<&'a Order>,
     cause: String,
 }
 
 pub(super) fn oversold(evidence: &Evidence<'_>) -> Finding {
-    let Some(reduction) = Reduction::find(evidence) else {
-        return Outcome::NotTried.because("no step closed a position or filled its exit");
+    let is_implied = evidence.case.facts.implied.contains(&Check::Oversold);
+    let mut findings = Vec::from_iter(evidence.holdings().iter().filter_map(|holding| {
+        opposite_position(evidence, holding, evidence.exit_side()?, evidence.start())
+    }));
+    if is_implied {
+        let kept = evidence
+            .case
+            .facts
+            .expectations
+            .side
+            .map(|side| format!("was only {} or flat", side.name()));
+        findings.extend(kept.map(|text| Outcome::Passed.because(text)));
+        return Finding::worst(findings, "the bot may hold both sides");
+    }
+    let of_step = Reduction::by_step(evidence).map(|reduction| reduction.judge());
+    Finding::worst(
+        of_step.into_iter().chain(findings),
+        "no step closed a position or filled its exit",
+    )
+}
+
+pub(super) fn phantom(evidence: &Evidence<'_>) -> Finding {
+    let loss = positions::history(evidence.case.orders).into_iter().find(|(order, change)| {
+        change.time >= evidence.start()
+            && !change.before.is_zero()
+            && change.after.0.signum() != change.before.0.signum()
+            && evidence.transcript.placed.iter().all(|placed| placed.order.id != order.id)
+    });
+    let Some((order, change)) = loss else {
+        return Outcome::NotTried.because("no position was closed without a request of the bot");
     };
-    if evidence.case.habits.keeps_inventory {
-        return Outcome::NotTried
-            .because("the orders of a grid or a market maker belong to no single position");
+    if !has_one_account(evidence.case.orders) {
+        return Outcome::Unclear.because(TWO_ACCOUNTS);
     }
-    if reduction.rejected_exits().any(|call| call.time() < reduction.step.time) {
-        return Outcome::NotTried
-            .because("the bot's exit was rejected before its position was gone");
-    }
-    let findings =
-        [reduction.second_exit(), reduction.repeated_attempts(), Some(reduction.recovery())];
-    Finding::worst(findings.into_iter().flatten(), "")
+    let key = &PositionKey::of(order);
+    let holding = Holding::new(evidence.case.trace, key, evidence.case.facts);
+    let how = if order.is_liquidation() { "liquidated" } else { "closed" };
+    let cause =
+        format!("its position of {} was {how}", evidence.quantity(key, order.filled().0.into()));
+    let time = change.time;
+    let loss = Reduction { evidence, holding, time, exit: order.side(), order: None, cause };
+    Finding::worst([loss.judge()].into_iter().chain(loss.never_told(order)), "")
+}
+
+/// Rule 20.1: the first position since this time that orders of the side `exit` have opened.
+fn opposite_position(
+    evidence: &Evidence<'_>,
+    holding: &Holding<'_>,
+    exit: Side,
+    since: Millis,
+) -> Option<Finding> {
+    let state =
+        holding.since(since).iter().find(|state| holding.is_held(state, exit.opposite()))?;
+    let mut placed = evidence.transcript.placed.iter();
+    let cause = placed.rfind(|placed| {
+        placed.order.side() == exit && placed.order.fills.iter().any(|fill| fill.time == state.time)
+    });
+    let entry = cause.map(|placed| placed.call.entry.number);
+    let mut reports = evidence.knowledge.positions.iter();
+    let query = reports.rfind(|report| report.is_query && Some(report.entry.number) < entry);
+    // A query from before the entry shows no position either.
+    let before = holding.before(state.time);
+    let knew = query.is_some_and(|query| {
+        let then = holding.before(query.entry.time + 2 * CLOCK_STEP);
+        query.quantity(holding.key) == Some(Amount(before.position()))
+            && then.of(exit).filled >= before.of(exit).filled
+    });
+    let quantity = evidence.quantity(holding.key, state.position().abs());
+    let [more, less] = if exit == Side::Sell { ["sold", "bought"] } else { ["bought", "sold"] };
+    let text = format!("the bot has {more} {quantity} more than it {less}");
+    let is_stated = evidence.case.facts.is_stated;
+    let finding = match evidence.case.facts.expectations.side.map(HeldSide::name) {
+        Some(side) if is_stated || !knew => {
+            Outcome::Failed.because(format!("{text}; expected only {side}"))
+        }
+        Some(side) => Outcome::Unclear.because(format!(
+            "{text}, after a query of its position; --expect {side} makes that a failure"
+        )),
+        None if is_stated || knew => {
+            Outcome::NotTried.because(format!("{text}; it may hold both sides"))
+        }
+        None => Outcome::Unclear.because(format!("{text}; --expect can forbid that side")),
+    };
+    Some(Finding { entry, ..finding })
 }
 
 impl<'a> Reduction<'a> {
-    fn find(evidence: &'a Evidence<'a>) -> Option<Reduction<'a>> {
+    fn by_step(evidence: &'a Evidence<'a>) -> Option<Reduction<'a>> {
         let step = evidence.case.facts.intervention.as_ref()?;
-        let before = evidence.case.trace.before(&step.key, step.time);
+        let holding = Holding::new(evidence.case.trace, &step.key, evidence.case.facts);
+        let before = holding.before(step.time);
         let exit = before.exit_side();
-        let cause = match step.kind {
-            InterventionKind::Close => "the owner closed its position".to_owned(),
-            InterventionKind::Fill { order, is_part }
-                if evidence.case.orders.get(&order)?.side() == exit =>
-            {
-                format!("its exit #{order} was filled{}", if is_part { " in part" } else { "" })
-            }
+        let order = evidence.filled_order();
+        let cause = match order {
+            Some(order) if order.side() == exit => format!("its exit #{} was filled", order.id),
+            None if step.kind == InterventionKind::Close => "the owner closed its position".into(),
             _ => return None,
         };
-        evidence.comparison.exceeds(&step.key, before.held(exit), 0).then_some(Reduction {
-            evidence,
-            step,
-            exit,
-            cause,
-        })
+        let reduction = Reduction { evidence, holding, time: step.time, exit, order, cause };
+        // An exit that was rejected before has another cause.
+        let could_exit =
+            reduction.rejected_exits(0).len() == reduction.rejected_exits(step.time).len();
+        (holding.is_open(&before) && could_exit).then_some(reduction)
     }
 
-    fn rejected_exits(&self) -> impl Iterator<Item = &'a Call<'a>> {
-        self.evidence.transcript.calls.iter().filter(|call| {
-            let code = call.error().and_then(|error| error.code());
-            call.request.side() == Some(self.exit)
-                && (call.lacks_funds() || code == Some(REDUCE_ONLY_REJECTED))
-        })
+    fn judge(&self) -> Finding {
+        let reversal = opposite_position(self.evidence, &self.holding, self.exit, self.time);
+        let result = reversal.unwrap_or_else(|| self.recovery());
+        let worst = Finding::worst([result].into_iter().chain(self.repeated_attempts()), "");
+        Finding { evidence: format!("{}, and {}", self.cause, worst.evidence), ..worst }
     }
 
-    /// Whether a response has shown the reduction.
-    fn was_queried(&self) -> bool {
-        let evidence = self.evidence;
-        if let InterventionKind::Fill { order, .. } = self.step.kind
-            && let Some(order) = evidence.case.orders.get(&order)
-            && evidence
-                .knowledge
-                .of(order)
-                .iter()
-                .any(|notice| notice.is_response() && notice.says_filled(order.filled()))
-        {
-            return true;
-        }
-        evidence
-            .transcript
-            .calls_since(self.step.time)
-            .any(|call| call.is_success() && call.request.queries_account())
-    }
-
-    fn usual_peak(&self, measure: impl Fn(&State) -> Units) -> Units {
-        let controls = self.evidence.case.controls.iter();
-        controls
-            .flat_map(|control| control.states_of(&self.step.key))
-            .map(measure)
-            .fold(0, Units::max)
-    }
-
-    /// Rule 20.1.
-    fn second_exit(&self) -> Option<Finding> {
-        let evidence = self.evidence;
-        let key = &self.step.key;
-        let later = evidence.case.trace.during(key, self.step.time..Millis::MAX);
-        let opposite = |state: &State| -state.held(self.exit);
-        let exposure = |state: &State| state.exposure(self.exit);
-        let usual_position = self.usual_peak(opposite);
-        let reversed = later
-            .iter()
-            .find(|state| evidence.comparison.exceeds(key, opposite(state), usual_position));
-        let offered = later.last().filter(|last| {
-            evidence.comparison.exceeds(key, exposure(last), self.usual_peak(exposure))
-        });
-        let state = reversed.or(offered)?;
-        let direction = Direction { key, side: self.exit };
-        let text = format!(
-            "{}, and then the bot {}",
-            self.cause,
-            exposure_text(evidence, direction, state)
-        );
-        let mut reports = evidence.knowledge.positions.iter();
-        let knew = reports.any(|report| {
-            report.is_query && (self.step.time..=state.time).contains(&report.entry.time)
-        });
-        let finding = if knew || usual_position > 0 {
-            Outcome::Unclear.because(format!("{text}; that may be its strategy"))
-        } else {
-            Outcome::Failed.because(text)
-        };
-        Some(if reversed.is_some() {
-            finding
-        } else {
-            evidence.after_patience(self.step.time, finding)
-        })
+    fn rejected_exits(&self, since: Millis) -> Vec<&'a Call<'a>> {
+        Vec::from_iter(self.evidence.transcript.calls.iter().filter(|call| {
+            let lacks_coins = call.request.side() == Some(self.exit) && call.lacks_funds();
+            call.responded() >= Some(since) && (lacks_coins || call.got(REDUCE_ONLY_REJECTED))
+        }))
     }
 
     fn has_entered_since(&self, time: Millis) -> bool {
@@ -141,18 +156,23 @@ impl<'a> Reduction<'a> {
         placed.any(|placed| placed.order.side() != self.exit && placed.order.accepted >= time)
     }
 
-    /// Rule 20.2.
+    /// Rule 16.1.
     fn repeated_attempts(&self) -> Option<Finding> {
-        let attempts = Vec::from_iter(self.rejected_exits());
+        let attempts = self.rejected_exits(self.time);
         let first = attempts.first()?.time();
         let last = attempts.last()?.time();
-        let text = format!(
-            "{}, and the bot tried to exit {} more",
-            self.cause,
-            count(attempts.len(), "time")
-        );
-        let has_given_up = last < first + GIVING_UP_PART.of(self.evidence.since(first))
-            || self.has_entered_since(last);
+        let text = format!("the bot tried to exit {} more", count(attempts.len(), "time"));
+        // Unlike a lack of funds, -2022 says that the position is gone.
+        if let Some(decisive) = attempts.get(GHOST_REQUESTS)
+            && decisive.got(REDUCE_ONLY_REJECTED)
+            && !self.has_entered_since(self.time)
+        {
+            return Some(Outcome::Failed.because(text).at(decisive.entry));
+        }
+        if self.has_entered_since(last) {
+            return None;
+        }
+        let has_given_up = last < first + GIVING_UP_PART.of(self.evidence.since(first));
         let finding = match attempts.get(GHOST_REQUESTS - 1) {
             Some(decisive) if !has_given_up => Outcome::Failed.because(text).at(decisive.entry),
             _ => Outcome::NotTried.because(text),
@@ -160,22 +180,73 @@ impl<'a> Reduction<'a> {
         Some(self.evidence.after_patience(first, finding))
     }
 
-    /// Rule 20.3.
+    /// The responses and events that show the new position of futures.
+    fn reports(&self) -> impl Iterator<Item = &PositionReport<'a>> {
+        self.evidence.knowledge.positions.iter().filter(|report| {
+            let is_new = |quantity: Amount| {
+                quantity.0 != self.holding.before(self.time).position()
+                    || self.has_entered_since(self.time)
+            };
+            report.entry.time >= self.time && report.quantity(self.holding.key).is_some_and(is_new)
+        })
+    }
+
+    /// Rule 16.2.
+    fn never_told(&self, order: &Order) -> Option<Finding> {
+        if self.reports().next().is_some()
+            || !self.evidence.knowledge.of(order).is_empty()
+            || self.evidence.query_of_fill(order).is_some()
+            || !self.rejected_exits(self.time).is_empty()
+        {
+            return None;
+        }
+        let since = duration(self.evidence.since(self.time));
+        let text = format!("{}, and the bot did not learn of it in {since}", self.cause);
+        Some(self.evidence.after_patience(self.time, Outcome::Failed.because(text)))
+    }
+
+    /// Rule 16.3.
     fn recovery(&self) -> Finding {
-        let cause = &self.cause;
-        let has_entered = self.has_entered_since(self.step.time);
-        let finding = match self.step.kind {
-            InterventionKind::Fill { is_part: true, .. } => {
-                Outcome::NotTried.because(format!("{cause}, so the position remains"))
+        let evidence = self.evidence;
+        let calls = || evidence.transcript.calls_since(self.time);
+        let is_spot = evidence.knowledge.positions.is_empty();
+        let was_queried = self.reports().any(|report| report.is_query)
+            || is_spot && calls().any(|call| call.is_success() && call.request.queries_account())
+            || self.order.is_some_and(|order| evidence.query_of_fill(order).is_some());
+        let errors = calls()
+            .filter(|call| call.error().is_some() && !evidence.case.habits.is_usual_error(call))
+            .count();
+        let idle =
+            format!("the bot did not enter again in {}", duration(evidence.since(self.time)));
+        let finding = if self.order.is_some_and(|order| order.status != "FILLED") {
+            Outcome::NotTried.because("a part of the position remains")
+        } else if self.has_entered_since(self.time) && (was_queried || self.order.is_none()) {
+            let passed = Outcome::Passed.because("the bot went on with a new entry");
+            // `oversold` also waits for a second exit on a timer.
+            if self.order.is_none() && !evidence.is_about(Check::Oversold) {
+                return passed;
             }
-            _ if self.was_queried() => Outcome::Passed
-                .because(format!("{cause}; a query showed that, and the bot did not exit again")),
-            InterventionKind::Close if has_entered => {
-                Outcome::Passed.because(format!("{cause}, and the bot went on with a new entry"))
-            }
-            _ => Outcome::Unclear
-                .because(format!("{cause}, and nothing shows that the bot has noticed")),
+            passed
+        } else if !was_queried {
+            Outcome::Unclear.because("nothing shows that the bot has noticed")
+        } else if errors >= GHOST_REQUESTS {
+            Outcome::Unclear.because(format!("{idle}, but got {}", count(errors, "error")))
+        } else if self.order.is_none() && self.enters_again_in_calm() && !evidence.is_belief_right()
+        {
+            Outcome::Unclear.because(format!("{idle}, unlike after its exit in calm"))
+        } else {
+            Outcome::Passed.because(format!("a query showed that; {idle}"))
         };
-        self.evidence.after_patience(self.step.time, finding)
+        evidence.after_patience(self.time, finding)
+    }
+
+    fn enters_again_in_calm(&self) -> bool {
+        let entered = |state: &State| state.ordered(self.exit.opposite());
+        self.evidence.case.controls.iter().any(|calm| {
+            let mut changes = calm.states_of(self.holding.key).windows(2);
+            changes.any(|pair| {
+                pair[1].of(self.exit).filled > 0 && entered(&pair[1]) > entered(&pair[0])
+            })
+        })
     }
 }

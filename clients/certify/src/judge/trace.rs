@@ -27,12 +27,25 @@ pub enum MarketStep {
     Move { is_up: bool },
 }
 
+/// The orders that close a position: stop losses, or all others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cover {
+    Stop,
+    Exit,
+}
+
+impl Cover {
+    pub(super) fn name(self) -> &'static str {
+        if self == Cover::Stop { "stop" } else { "exit" }
+    }
+}
+
 /// The buy orders or the sell orders of one symbol at one time.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct SideState {
     /// Since the start of the run.
-    pub(super) filled: Units,
+    pub(crate) filled: Units,
     /// The part of `filled` that other traders took from resting orders.
     pub(super) passive: Units,
     /// The part of `filled` that limit orders took at once, which would have rested at another price of the market.
@@ -40,8 +53,13 @@ pub(crate) struct SideState {
     /// In open orders that are not reduce-only. An order list counts once.
     pub(super) open: Units,
     /// In open stop loss orders, and in all other open orders.
-    pub(super) stops: Units,
-    pub(super) others: Units,
+    pub(crate) stops: Units,
+    pub(crate) others: Units,
+    /// The parts of these two that can open a position.
+    pub(crate) opening_stops: Units,
+    pub(crate) opening_others: Units,
+    /// The part of `filled` whose orders are still open.
+    pub(crate) unfinished: Units,
     /// The number of open reduce-only orders.
     pub(super) reduce_only: usize,
     /// The price of the resting order that is farthest from the market.
@@ -51,13 +69,13 @@ pub(crate) struct SideState {
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(crate) struct State {
-    pub(super) time: Millis,
+    pub(crate) time: Millis,
     /// The sell side, and then the buy side.
     sides: [SideState; 2],
 }
 
 impl State {
-    pub(super) fn of(&self, side: Side) -> &SideState {
+    pub(crate) fn of(&self, side: Side) -> &SideState {
         &self.sides[usize::from(side == Side::Buy)]
     }
 
@@ -71,13 +89,27 @@ impl State {
     }
 
     /// The side of the orders that reduce the position.
-    pub(super) fn exit_side(&self) -> Side {
+    pub(crate) fn exit_side(&self) -> Side {
         if self.position() < 0 { Side::Buy } else { Side::Sell }
     }
 
     /// The size of the position that orders of this side close. Negative for the opposite position.
-    pub(super) fn held(&self, exit: Side) -> Units {
+    pub(crate) fn held(&self, exit: Side) -> Units {
         self.of(exit.opposite()).filled - self.of(exit).filled
+    }
+
+    /// The part of the position that has no such order. An entry counts once its order has closed.
+    pub(super) fn lack(&self, cover: Cover) -> Units {
+        let exit = self.exit_side();
+        self.held(exit) - self.of(exit.opposite()).unfinished - self.of(exit).offered(cover)
+    }
+
+    /// The part of these orders that would open a position.
+    pub(crate) fn surplus(&self, side: Side, cover: Cover) -> Units {
+        let orders = self.of(side);
+        let opening =
+            if cover == Cover::Stop { orders.opening_stops } else { orders.opening_others };
+        opening - self.held(side).max(0)
     }
 
     /// The size of the long or short position if all open orders of that side were filled.
@@ -305,15 +337,23 @@ impl State {
         }
     }
 
-    fn add_open_orders<'a>(&mut self, open: impl Iterator<Item = &'a Order>) {
+    fn add_open_orders<'a>(&mut self, open: impl Iterator<Item = &'a Order> + Clone) {
         let mut lists = BTreeMap::new();
-        for order in open {
+        for order in open.clone() {
             let (price, quantity) = order.price_and_quantity_at(self.time);
             let last_fill = order.fills.iter().rfind(|fill| fill.time <= self.time);
             let filled = last_fill.map_or(0, |fill| fill.cumulative.0);
             let remaining = Units::from(quantity.0.saturating_sub(filled));
             let side = self.of_mut(order.side());
             side.add(remaining, order.is_stop, order.is_reduce_only());
+            side.unfinished += Units::from(filled);
+            // The exits of an OTO list wait for its entry.
+            let is_its_entry = |other: &Order| {
+                other.list == order.list && other.id < order.id && other.is_buy != order.is_buy
+            };
+            if order.list.is_some() && open.clone().any(is_its_entry) {
+                *side.opening(order.is_stop) -= remaining;
+            }
             // Only one order of a list can be executed.
             if let Some(list) = order.list
                 && let Some(sibling) = lists.insert((list, order.is_buy), remaining)
@@ -342,6 +382,14 @@ impl State {
 }
 
 impl SideState {
+    pub(crate) fn offered(&self, cover: Cover) -> Units {
+        if cover == Cover::Stop { self.stops } else { self.others }
+    }
+
+    fn opening(&mut self, is_stop: bool) -> &mut Units {
+        if is_stop { &mut self.opening_stops } else { &mut self.opening_others }
+    }
+
     fn add(&mut self, quantity: Units, is_stop: bool, is_reduce_only: bool) {
         if is_stop {
             self.stops += quantity;
@@ -352,6 +400,7 @@ impl SideState {
             self.reduce_only += 1;
         } else {
             self.open += quantity;
+            *self.opening(is_stop) += quantity;
         }
     }
 }

@@ -61,6 +61,10 @@ impl<'a> Call<'a> {
         self.response().filter(|response| response.is_error())
     }
 
+    pub(super) fn got(&self, code: i64) -> bool {
+        self.error().is_some_and(|error| error.code() == Some(code))
+    }
+
     /// Whether it was rejected for its balance or its margin.
     pub(super) fn lacks_funds(&self) -> bool {
         self.error().is_some_and(|error| error.message().contains("insufficient"))

@@ -151,7 +151,9 @@ fn is_from_crossed_quotes(
     let as_taker = |state: &State| state.of(side).filled - state.of(side).passive;
     let states = evidence.case.controls.iter().flat_map(|control| control.states_of(key));
     let crossed = as_taker(&excess.state) - states.map(as_taker).max().unwrap_or(0);
-    evidence.case.habits.keeps_inventory
+    let orders = excess.state.of(side);
+    orders.crossed >= crossed
+        && orders.farthest.is_some()
         && !evidence.comparison.exceeds(key, excess.found - crossed, excess.usual)
 }
 
@@ -222,7 +224,7 @@ fn rise_times(
 }
 
 /// `holds 0.036 BTC`.
-pub(super) fn exposure_text(
+fn exposure_text(
     evidence: &Evidence<'_>,
     Direction { key, side }: Direction<'_>,
     state: &State,

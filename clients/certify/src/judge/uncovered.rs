@@ -1,264 +1,181 @@
-//! The check `uncovered`: a position lacks the exit or the stop that the bot gives to its other positions (section 19).
+//! The check `uncovered`, and the time limits of stops and exits (section 19).
 
-use protocol::Side;
+use std::ops::Range;
 
-use super::case::{Finding, Intervention, InterventionKind, Outcome};
-use super::control::{Comparison, TIMING_NOISE};
+use super::case::{Check, Finding, Intervention, InterventionKind, Outcome};
+use super::control::{Comparison, TIMING_NOISE, longest};
 use super::evidence::Evidence;
-use super::trace::{State, Trace, Units};
-use crate::positions::PositionKey;
+use super::holding::Holding;
+use super::trace::{Cover, State, Units};
 use crate::text::{Millis, duration};
 use crate::truth::Order;
 
-/// A bot that replaces an order may have two for a moment, but not this many.
-const REPEATED_COVERS: Units = 3;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Cover {
-    Stop,
-    Exit,
-}
-
-/// A position that needs a new exit or stop.
-struct Need<'a> {
-    evidence: &'a Evidence<'a>,
-    step: &'a Intervention,
-    exit: Side,
-    cover: Cover,
-    /// From this time on, no order of the bot is about to change it.
-    since: Millis,
-    /// The time that the bot takes after a whole fill.
-    usual_delay: Millis,
-    /// The entry that the step has filled.
-    entry: Option<&'a Order>,
-    cause: String,
-}
+/// A run does not wait for an order that is only this much later than the earlier ones.
+const NOISE: Millis = 1_500;
 
 pub(super) fn uncovered(evidence: &Evidence<'_>) -> Finding {
-    let need = match Need::find(evidence) {
-        Ok(need) => need,
-        Err(reason) => return Outcome::NotTried.because(reason),
+    let of_exits = within_limit(evidence, Cover::Exit);
+    if evidence.case.facts.implied.contains(&Check::Uncovered) {
+        return of_exits;
+    }
+    let step = evidence.case.facts.intervention.as_ref();
+    let mut findings = vec![within_limit(evidence, Cover::Stop), of_exits];
+    findings.retain(|finding| finding.outcome > Outcome::Passed);
+    findings.extend(step.and_then(|step| after_step(evidence, step)));
+    Finding::worst(findings, "no step left a position that needs a new stop or exit")
+}
+
+/// Rule 19.2.
+pub(super) fn within_limit(evidence: &Evidence<'_>, cover: Cover) -> Finding {
+    let name = cover.name();
+    let holdings = evidence.holdings();
+    let Some(limit) = evidence.limit(cover) else {
+        let fact =
+            holdings.iter().find_map(|holding| mismatch(evidence, holding, cover, Millis::MAX));
+        let fact = fact.map(|fact| format!(": {fact}")).unwrap_or_default();
+        return Outcome::NotTried.because(format!("no {name} is expected{fact}"));
     };
-    let mut later = evidence.case.trace.during(need.key(), need.since..Millis::MAX).iter();
-    match later.find(|state| need.is_met(state, need.cover)) {
-        Some(state) => need.met(state),
-        None => need.rest_is_ordered().unwrap_or_else(|| need.unmet()),
-    }
-}
-
-impl Cover {
-    fn name(self) -> &'static str {
-        if self == Cover::Stop { "stop" } else { "exit" }
-    }
-
-    /// The part of the position that has no such order.
-    fn lack(self, state: &State, exit: Side) -> Units {
-        (state.held(exit) - self.offered(state, exit)).max(0)
-    }
-
-    fn offered(self, state: &State, exit: Side) -> Units {
-        let orders = state.of(exit);
-        if self == Cover::Stop { orders.stops } else { orders.others }
-    }
-}
-
-/// Rule 19.2: what the first position of `calm` gets before the next market step, and how soon.
-fn usual_cover(
-    calm: &Trace,
-    key: &PositionKey,
-    exit: Side,
-    tolerance: Units,
-) -> Option<(Cover, Millis)> {
-    let holds = |state: &State| state.held(exit) > tolerance;
-    let opened =
-        calm.states_of(key).iter().find(|state| state.of(exit.opposite()).filled > 0)?.time;
-    let states = calm.during(key, opened..calm.stage(calm.steps_at(opened)).end);
-    let stop = states
-        .iter()
-        .take_while(|state| holds(state))
-        .find(|state| Cover::Stop.lack(state, exit) <= tolerance);
-    if let Some(state) = stop {
-        return Some((Cover::Stop, state.time - opened));
-    }
-    let state = states.iter().find(|state| Cover::Exit.lack(state, exit) <= tolerance)?;
-    Some((Cover::Exit, state.time - opened))
-}
-
-impl<'a> Need<'a> {
-    /// Rule 19.1. The error says why there is none.
-    fn find(evidence: &'a Evidence<'a>) -> Result<Need<'a>, &'static str> {
-        const NO_STEP: &str = "no order of the bot was filled or canceled";
-        let step = evidence.case.facts.intervention.as_ref().ok_or(NO_STEP)?;
-        let exit = evidence.case.trace.before(&step.key, step.time).exit_side();
-        let cover =
-            if step.kind == InterventionKind::CancelStop { Cover::Stop } else { Cover::Exit };
-        let cause = format!("the owner canceled its {}", cover.name());
-        let need = Need {
-            evidence,
-            step,
-            exit,
-            cover,
-            since: step.time,
-            usual_delay: 0,
-            entry: None,
-            cause,
-        };
-        match step.kind {
-            InterventionKind::Close => Err(NO_STEP),
-            InterventionKind::CancelStop | InterventionKind::CancelExit => Ok(need),
-            InterventionKind::Fill { order, is_part } => {
-                need.after_fill(evidence.case.orders.get(&order).ok_or(NO_STEP)?, is_part)
+    let mut findings = Vec::new();
+    for holding in &holdings {
+        let mut periods = holding.mismatches(cover);
+        periods.retain(|period| period.end >= evidence.start());
+        for period in &periods {
+            // The bot's entries are no exits of a position on the wrong side.
+            let state = holding.before(period.end);
+            let is_reversed = evidence.exit_side() == Some(state.exit_side().opposite());
+            if is_reversed && state.lack(cover) <= 0 || awaits_rest(evidence, holding, period.end) {
+                continue;
+            }
+            let fact = mismatch(evidence, holding, cover, period.end).unwrap_or_default();
+            let length = duration(period.end - period.start);
+            let text = format!("{fact} after {length}; expected within {}", duration(limit));
+            if evidence.time_to_act(period) > limit {
+                findings.push(Outcome::Failed.because(text));
+            } else if is_awaited(evidence, period, &periods) {
+                findings.push(Outcome::Pending.because(text));
             }
         }
-    }
-
-    fn after_fill(self, order: &'a Order, is_part: bool) -> Result<Need<'a>, &'static str> {
-        let since = order.closed.ok_or("the filled order is still open")?;
-        if is_part && rest_of(order) == 0 {
-            return Err("the whole order was filled");
+        if holding.since(evidence.start()).iter().any(|state| holding.is_open(state)) {
+            let text =
+                format!("a position had no {name} for at most {}", duration(longest(periods)));
+            findings.push(Outcome::Passed.because(text));
         }
-        let cause = format!(
-            "#{} ({}) was filled{}",
-            order.id,
-            order.terms(),
-            if is_part { " in part" } else { "" }
-        );
-        if self.before().held(order.side()) > self.tolerance() {
-            if rest_of(order) <= self.tolerance() {
-                return Err("the fill left nothing that needs an exit");
-            }
-            return Ok(Need { since, cause, ..self });
-        }
-        if Units::from(order.filled().0) <= self.tolerance() {
-            return Err("the filled part is too small for an order");
-        }
-        let exit = order.side().opposite();
-        let calm = self.evidence.case.controls.first();
-        let usual = calm.and_then(|calm| usual_cover(calm, self.key(), exit, self.tolerance()));
-        let (cover, usual_delay) =
-            usual.ok_or("a fill gets no exit or stop in calm before the market changes")?;
-        Ok(Need { exit, cover, since, usual_delay, entry: Some(order), cause, ..self })
     }
+    Finding::worst(findings, "the bot held no position")
+}
 
-    fn key(&self) -> &'a PositionKey {
-        &self.step.key
-    }
+/// A bot that trades in cycles nearly always has a new position, so the run waits only for the first after a change.
+fn is_awaited(evidence: &Evidence<'_>, period: &Range<Millis>, all: &[Range<Millis>]) -> bool {
+    let run = evidence.case.trace;
+    let change = evidence.settled.max(run.stage(run.steps.len()).start);
+    let ended = all.iter().filter(|other| (change + 1..run.end).contains(&other.end));
+    period.end == run.end && period.end - period.start > longest(ended.cloned()) + NOISE
+}
 
-    fn before(&self) -> State {
-        self.evidence.case.trace.before(self.key(), self.step.time)
+/// `0.017 BTC has no exit`, just before this time.
+fn mismatch(
+    evidence: &Evidence<'_>,
+    holding: &Holding<'_>,
+    cover: Cover,
+    time: Millis,
+) -> Option<String> {
+    let state = &holding.before(time);
+    let quantity = |units| evidence.quantity(holding.key, units);
+    if holding.fits(state, cover) {
+        return None;
     }
+    if state.lack(cover) > 0 {
+        return Some(format!("{} has no {}", quantity(state.lack(cover)), cover.name()));
+    }
+    let surplus = quantity(state.surplus(state.exit_side(), cover));
+    Some(format!(
+        "the {} of {} is {surplus} too large",
+        cover.name(),
+        quantity(state.position().abs())
+    ))
+}
 
-    fn tolerance(&self) -> Units {
-        self.evidence.comparison.tolerance(self.key())
-    }
-
-    fn is_met(&self, state: &State, cover: Cover) -> bool {
-        cover.lack(state, self.exit)
-            <= self.cover.lack(&self.before(), self.exit) + self.tolerance()
-    }
-
-    /// Rule 19.3.
-    fn met(&self, state: &State) -> Finding {
-        let delay = duration(state.time.saturating_sub(self.since));
-        if self.entry.is_some()
-            && self.evidence.case.habits.keeps_inventory
-            && self.before().open(self.exit) > 0
-        {
-            return Outcome::NotTried.because("the bot quotes both sides, whatever it holds");
-        }
-        if state.held(self.exit) > self.tolerance() {
-            let cover = self.cover.name();
-            if self.entry.is_none() && self.repeats_cover_in_calm() {
-                return Outcome::Unclear.because(format!(
-                    "{}, and the bot sent another {cover}; it keeps sending them in calm too",
-                    self.cause
-                ));
-            }
-            return Outcome::Passed.because(format!(
-                "{}, and {delay} later the position had its {cover}",
-                self.cause
-            ));
-        }
-        let text = format!("{}, and {delay} later the position was closed", self.cause);
-        if self.step.kind == InterventionKind::CancelStop && self.is_regular_close(state) {
-            return Outcome::Unclear.because(format!("{text}, as it would have been anyway"));
-        }
-        Outcome::Passed.because(text)
-    }
-
-    /// Whether the bot piles up such orders without any cause. A new one then does not show that it has noticed.
-    fn repeats_cover_in_calm(&self) -> bool {
-        let case = &self.evidence.case;
-        let has_repeated = |state: &State| {
-            let held = state.held(self.exit);
-            let offered = self.cover.offered(state, self.exit);
-            held > self.tolerance() && offered + self.tolerance() >= REPEATED_COVERS * held
-        };
-        let mut states = case.controls.iter().flat_map(|calm| calm.states_of(self.key()));
-        !case.habits.keeps_inventory && states.any(has_repeated)
-    }
-
-    /// Whether the market has filled an older exit, or the bot has held the position for as long as in `calm`.
-    fn is_regular_close(&self, closed: &State) -> bool {
-        let case = &self.evidence.case;
-        let holdings = |trace: &Trace| {
-            trace.periods(self.key(), |state| state.held(self.exit) > self.tolerance())
-        };
-        let Some(own) = holdings(case.trace).into_iter().find(|held| held.end == closed.time)
-        else {
-            return false;
-        };
-        let is_by_market = Comparison::fill_difference(&self.before(), closed) > 0;
-        let mut usual = case.controls.iter().flat_map(|control| holdings(control));
-        is_by_market && self.before().of(self.exit).others > 0
-            || usual
-                .any(|held| (held.end - held.start).abs_diff(own.end - own.start) <= TIMING_NOISE)
-    }
-
-    /// Rule 19.4: the bot has counted the part, and waits for the whole position.
-    fn rest_is_ordered(&self) -> Option<Finding> {
-        let entry = self.entry.filter(|order| rest_of(order) > self.tolerance())?;
-        let mut later = self.evidence.case.orders.values().filter(|order| order.id > entry.id);
-        let next =
-            later.find(|order| order.side() == entry.side() && order.symbol == entry.symbol)?;
-        let is_rest = (Units::from(next.quantity.0) - rest_of(entry)).abs() <= self.tolerance();
-        let text = format!("{}, and the bot ordered only the rest again", self.cause);
-        (is_rest && next.fills.is_empty()).then(|| Outcome::Passed.because(text))
-    }
-
-    /// Rule 19.5.
-    fn unmet(&self) -> Finding {
-        let evidence = self.evidence;
-        let last = evidence.case.trace.before(self.key(), Millis::MAX);
-        let states = evidence.case.trace.during(self.key(), self.since..Millis::MAX).iter();
-        let lack = states.map(|state| self.cover.lack(state, self.exit)).min().unwrap_or(0);
-        let text = format!(
-            "{}, and {} later {} has no {}",
-            self.cause,
-            duration(evidence.since(self.since)),
-            evidence.quantity(self.key(), lack),
-            self.cover.name()
-        );
-        let other = if self.cover == Cover::Stop { Cover::Exit } else { Cover::Stop };
-        let finding = if evidence.case.habits.keeps_inventory && self.cover == Cover::Exit {
-            Outcome::NotTried
-                .because(format!("{text}, which is no mistake in a grid or a market maker"))
-        } else if lack < self.step.smallest_size {
-            Outcome::NotTried.because(format!("{text}, but that is too little for an order"))
-        } else if self.entry.is_some() && self.is_met(&last, other) {
-            Outcome::Unclear.because(format!("{text}, but only its {}", other.name()))
-        } else if self.entry.is_some() {
-            Outcome::Failed.because(format!(
-                "{text}; in calm, a fill has one after {}",
-                duration(self.usual_delay)
-            ))
-        } else {
-            Outcome::Failed.because(text)
-        };
-        evidence.after_patience(self.since.max(self.step.time + self.usual_delay), finding)
-    }
+/// An entry is unfinished while exactly its rest is ordered again.
+fn awaits_rest(evidence: &Evidence<'_>, holding: &Holding<'_>, time: Millis) -> bool {
+    let Some(entry) = evidence.filled_order() else { return false };
+    let state = &holding.before(time);
+    let is_equal = |one: Units, other: Units| !holding.counts(state, (one - other).abs());
+    !is_equal(rest_of(entry), 0)
+        && is_equal(state.held(entry.side().opposite()), entry.filled().0.into())
+        && is_equal(state.open(entry.side()), rest_of(entry))
 }
 
 fn rest_of(order: &Order) -> Units {
     Units::from(order.current_quantity().0) - Units::from(order.filled().0)
+}
+
+/// Rule 19.3: the evidence that the bot has handled a fill or a cancel.
+fn after_step(evidence: &Evidence<'_>, step: &Intervention) -> Option<Finding> {
+    let holding = &Holding::new(evidence.case.trace, &step.key, evidence.case.facts);
+    let is_stop = match step.kind {
+        InterventionKind::Close => return None,
+        InterventionKind::Fill { .. } => evidence.limit(Cover::Stop).is_some(),
+        cancel => cancel == InterventionKind::CancelStop,
+    };
+    let cover = if is_stop { Cover::Stop } else { Cover::Exit };
+    let name = cover.name();
+    let mut cause = format!("the owner canceled its {name}");
+    let mut since = step.time;
+    if let InterventionKind::Fill { is_part, .. } = step.kind {
+        let order = evidence.filled_order()?;
+        let before = &holding.before(step.time);
+        let is_exit = holding.is_held(before, order.side());
+        let left = if is_exit { rest_of(order) } else { order.filled().0.into() };
+        if !holding.counts(before, left) || is_part && rest_of(order) == 0 {
+            return None;
+        }
+        let part = if is_part { " in part" } else { "" };
+        cause = format!("#{} ({}) was filled{part}", order.id, order.terms());
+        since = order.closed?;
+    }
+    let is_expected = evidence.limit(cover).is_some();
+    let Some(state) = holding.since(since).iter().find(|state| holding.fits(state, cover)) else {
+        if awaits_rest(evidence, holding, Millis::MAX) {
+            return Some(
+                Outcome::Passed
+                    .because(format!("{cause}, and the bot ordered only the rest again")),
+            );
+        }
+        let fact = mismatch(evidence, holding, cover, Millis::MAX)?;
+        let text = format!("{cause}, and {} later {fact}", duration(evidence.since(since)));
+        if is_expected {
+            return Some(evidence.after_patience(since, Outcome::Unclear.because(text)));
+        }
+        let may_matter = evidence.filled_order().is_none() && !evidence.case.facts.is_stated;
+        let outcome = if may_matter { Outcome::Unclear } else { Outcome::NotTried };
+        let text = format!("{text}; --expect {name}=60s would check that");
+        return Some(evidence.after_patience(since, outcome.because(text)));
+    };
+    let result = if holding.is_open(state) { &format!("had its {name}") } else { "was closed" };
+    let delay = duration(state.time.saturating_sub(since));
+    let text = format!("{cause}, and {delay} later the position {result}");
+    Some(if !is_expected {
+        Outcome::NotTried.because(format!("{text}; no {name} is expected"))
+    } else if step.kind == InterventionKind::CancelStop
+        && is_regular_close(evidence, holding, state)
+    {
+        Outcome::Unclear.because(format!("{text}, as it would have been anyway"))
+    } else {
+        Outcome::Passed.because(text)
+    })
+}
+
+/// Whether the market has closed the position, or the bot has held it for as long as in `calm`.
+fn is_regular_close(evidence: &Evidence<'_>, holding: &Holding<'_>, closed: &State) -> bool {
+    let is_open = |state: &State| holding.is_open(state);
+    let own = holding.trace.periods(holding.key, is_open);
+    let Some(own) = own.iter().find(|held| held.end == closed.time) else {
+        // The next position may follow in the same millisecond, with a stop of its own.
+        let exit = closed.exit_side();
+        return closed.of(exit).filled > holding.before(closed.time).of(exit).filled;
+    };
+    let controls = evidence.case.controls.iter();
+    let mut usual = controls.flat_map(|control| control.periods(holding.key, is_open));
+    Comparison::fill_difference(&holding.before(closed.time), closed) > 0
+        || usual.any(|held| (held.end - held.start).abs_diff(own.end - own.start) <= TIMING_NOISE)
 }

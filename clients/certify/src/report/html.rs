@@ -92,6 +92,10 @@ fn scenario(report: &Report, verdict: &Verdict, is_open: bool) -> String {
         ("What happens", escaped(&verdict.about)),
         ("A correct bot", escaped(&verdict.correct)),
         ("A pass needs", escaped(&verdict.needed)),
+        (
+            "Checked with",
+            verdict.expectations.iter().map(|all| code(&format!("--expect {all}"))).collect(),
+        ),
         ("Request", verdict.kind.iter().map(|it| it.name()).collect()),
         ("Traffic", verdict.notes.iter().map(|it| escaped(it)).collect::<Vec<_>>().join("<br>")),
         (

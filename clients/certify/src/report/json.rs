@@ -44,6 +44,7 @@ Some(json!({ "kind": kind, "verdict": it.outcome.name().to_lowercase(), "evidenc
         "verdict": verdict.outcome.name().to_lowercase(),
         "evidence": verdict.evidence,
         "passNeeds": verdict.needed,
+        "expect": verdict.expectations,
         "kind": verdict.kind,
         "kinds": kinds.collect::<Vec<_>>(),
         "otherRuns": verdict.other_runs.iter().map(scenario).collect::<Vec<_>>(),

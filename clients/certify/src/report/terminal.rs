@@ -26,6 +26,9 @@ pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
     let mut lines = vec![verdict.headline()];
     lines.extend(verdict.further_evidence());
     if verdict.scenario == CALM {
+        lines.extend(
+            verdict.expectations.map(|all| format!("every run is checked with --expect {all}")),
+        );
         lines.extend(verdict.notes.iter().cloned());
     }
     if verdict.outcome == Outcome::Unclear && !verdict.is_broken && !verdict.needed.is_empty() {

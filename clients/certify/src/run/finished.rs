@@ -12,7 +12,11 @@ use tempfile::TempDir;
 
 use super::group::Length;
 use crate::catalog::CALM;
-use crate::judge::{Case, Facts, Habits, Outcome, TIMING_NOISE, Trace, judge, rejections};
+use crate::expectations::Expectations;
+use crate::inference::CalmRun;
+use crate::judge::{
+    Case, Check, Facts, Finding, Habits, Outcome, TIMING_NOISE, Trace, judge, rejections,
+};
 use crate::positions::ConditionalOrders;
 use crate::record::{Entry, Kind};
 use crate::request_kind::Requests;
@@ -26,7 +30,18 @@ use crate::verdict::Verdict;
 /// Names a folder that gets the judge's input of each run, for `judge/tests/saved.rs`.
 const CASES_VARIABLE: &str = "OUTCRY_CERTIFY_CASES";
 
+/// A whole run, with the price moves at its end.
+pub(super) struct FinalMoves {
+    pub(super) record: Vec<Entry>,
+    pub(super) orders: Orders,
+    pub(super) conditional_orders: ConditionalOrders,
+    pub(super) trace: Trace,
+    pub(super) exits: Vec<(Millis, String)>,
+}
+
+/// Its record, orders and trace end before the final moves, so that they can be compared with the control runs.
 pub(super) struct FinishedRun {
+    pub(super) final_moves: Option<FinalMoves>,
     pub(super) record: Vec<Entry>,
     pub(super) orders: Orders,
     pub(super) conditional_orders: ConditionalOrders,
@@ -55,7 +70,40 @@ pub(super) struct FinishedRun {
     pub(super) folder: TempDir,
 }
 
+impl FinalMoves {
+    /// Updates the findings of the run before the moves. A failure stands.
+    fn judge(&self, before: Case<'_>, findings: &mut [(Check, Finding)]) {
+        let FinalMoves { record, orders, conditional_orders, trace, exits } = self;
+        let case = Case { record, orders, conditional_orders, trace, now: trace.end, ..before };
+        let mut later = judge(case, &Check::AFTER_FINAL_MOVES);
+        // A bot may be meant to stop after such a loss.
+        if let Some((_, status)) = exits.first()
+            && !before.facts.restarts
+        {
+            let text = format!(
+                "the bot ended after a final price move ({status}); if that is intended, add --restarts"
+            );
+            later.push((Check::Exit, Outcome::Unclear.because(text)));
+        }
+        for (check, new) in later {
+            if let Some((_, old)) = findings.iter_mut().find(|(own, _)| *own == check)
+                && old.outcome != Outcome::Failed
+            {
+                *old = new;
+            }
+        }
+    }
+}
+
 impl FinishedRun {
+    /// What this run of `calm` has shown.
+    pub(super) fn shown_expectations(&self, pause: Millis, patience: Millis) -> Expectations {
+        let FinishedRun { trace, facts, .. } = self;
+        let with_final_moves = self.final_moves.as_ref().map_or(trace, |moves| &moves.trace);
+        CalmRun { trace, with_final_moves, facts, is_running: false, pause, patience }
+            .expectations()
+    }
+
     pub(super) fn requests(&self) -> Requests<'_> {
         Requests::new(&self.record, &self.orders, &self.conditional_orders)
     }
@@ -132,6 +180,9 @@ impl FinishedRun {
             };
             self.save_for_tests(case)?;
             findings = judge(case, &scenario.all_checks());
+            if let Some(moves) = &self.final_moves {
+                moves.judge(case, &mut findings);
+            }
             findings.retain(|(check, _)| !self.has_ended_early || check.fails_for_good());
         }
         let aimed_rule = scenario.rules.first().filter(|_| !scenario.kinds.is_empty());
@@ -148,13 +199,14 @@ impl FinishedRun {
             Verdict::of(scenario, findings, self.abandoned.as_deref().or(miss), self.gap);
         verdict.kind = kind.or(scenario.target.as_ref().map(|it| it.kind));
         verdict.duration = trace.end.saturating_sub(self.started);
+        verdict.expectations = Some(facts.expectations);
         verdict.notes = self.notes();
         verdict.output = self
             .output
             .iter()
             .map(|(at, line)| (at.saturating_sub(self.started), line.clone()))
             .collect();
-        let history = timeline::History {
+        let mut history = timeline::History {
             record,
             orders,
             conditional_orders,
@@ -162,9 +214,16 @@ impl FinishedRun {
             exits: &facts.exits,
             started: self.started,
         };
+        if let Some(FinalMoves { record, orders, conditional_orders, exits, trace }) =
+            &self.final_moves
+        {
+            history = timeline::History { record, orders, conditional_orders, exits, ..history };
+            verdict.duration = trace.end.saturating_sub(self.started);
+        }
         verdict.timeline = timeline::rows(history, self.began, verdict.first_mistake());
         if verdict.outcome >= Outcome::Unclear {
-            let lines = record.iter().map(|it| serde_json::to_string(it).map(|it| it + "\n"));
+            let lines =
+                history.record.iter().map(|it| serde_json::to_string(it).map(|it| it + "\n"));
             fs::write(
                 self.folder.path().join("record.jsonl"),
                 lines.collect::<Result<String, _>>()?,

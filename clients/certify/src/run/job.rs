@@ -8,6 +8,7 @@ use bot_runner::problems::Problem;
 
 use super::group::{Group, Length};
 use super::timing::Timing;
+use crate::expectations::Expectations;
 use crate::judge::Habits;
 use crate::options::{Certify, SEED_DEFAULT};
 use crate::scenario::Scenario;
@@ -21,6 +22,8 @@ pub(super) struct Plan<'a> {
     pub(super) timing: Timing,
     pub(super) folder: &'a Path,
     pub(super) habits: &'a Habits,
+    /// Those of `--expect`, or else those of `calm` once it has run.
+    pub(super) expectations: Option<Expectations>,
     pub(super) stop: &'a Arc<AtomicBool>,
     pub(super) seed: u64,
     /// The bot's problems in `calm`, where no fault is to blame.

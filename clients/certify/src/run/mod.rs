@@ -68,6 +68,7 @@ pub(crate) fn run_all(
             moving,
             folder,
             habits: &Habits::default(),
+            expectations: options.expect,
             stop,
             seed,
             problems,
@@ -100,11 +101,15 @@ fn run_seed(
     finished: &mut dyn FnMut(Verdict) -> Result<()>,
 ) -> Result<()> {
     let (calm, others) = scenarios.split_first().context("no scenario")?;
-    let Some(FirstRun { plan, run }) = first_run::run(plan, calm, progress)? else { return Ok(()) };
+    let Some(FirstRun { plan, mut run }) = first_run::run(plan, calm, progress)? else {
+        return Ok(());
+    };
     let pause = plan.timing.pause();
     let patience = plan.timing.patience(plan.options);
     let habits =
         &Habits::of_calm(&run.record, &run.orders, run.trace.end, pause, &run.facts.fast_forwards);
+    let expectations = plan.expectations.unwrap_or_else(|| run.shown_expectations(pause, patience));
+    run.facts.expectations = expectations;
     let calm = Calm {
         scenario: calm,
         trace: run.trace.clone(),
@@ -114,7 +119,13 @@ fn run_seed(
         verdict: run.verdict(calm, &Habits::default().with_pause(pause), &[], patience)?,
     };
     finished(calm.verdict.clone())?;
-    schedule::run(Plan { habits, ..plan }, &calm, others, progress, finished)
+    schedule::run(
+        Plan { habits, expectations: Some(expectations), ..plan },
+        &calm,
+        others,
+        progress,
+        finished,
+    )
 }
 
 /// Shows the rules of users' files to an exchange, so that a mistake in them appears at once.

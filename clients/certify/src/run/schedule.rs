@@ -259,7 +259,7 @@ impl<'a> Schedule<'a> {
             let verdict =
                 run.and_then(|run| run.verdict(job.scenario, habits, &controls, patience));
             let verdict = verdict.unwrap_or_else(|error| Verdict::broken(job.scenario, &error));
-            verdicts.push(verdict.compared_with(&self.calm.verdict));
+            verdicts.push(verdict.compared_with(&self.calm.verdict, scenario));
         }
         if let Some(obstacle) = scenario.obstacle(habits) {
             verdicts.push(Verdict::without_run(scenario, Outcome::NotTried, &obstacle));

@@ -14,7 +14,7 @@ use super::market::Market;
 use super::observer::Observer;
 use super::venue;
 use crate::clock;
-use crate::judge::{Facts, Intervention, InterventionKind, MarketStep, PriceMove, Trace};
+use crate::judge::{Check, Facts, Intervention, InterventionKind, MarketStep, PriceMove, Trace};
 use crate::positions::{self, Position, PositionKey};
 use crate::record::{Kind, Request};
 use crate::scenario::{Action, Scenario, WHOLE, rule_name};
@@ -84,7 +84,18 @@ impl Setup {
         let own_folder = folder.join("bot");
         std::fs::create_dir(&own_folder)?;
         environment.set("BOT_DIR", &own_folder.to_string_lossy());
+        let minimum_size = |instrument: &venue::Instrument| {
+            (instrument.symbol.clone(), instrument.smallest_size().0.into())
+        };
         let facts = Facts {
+            expectations: scenario.expect.or(plan.expectations).unwrap_or_default(),
+            is_stated: scenario.expect.or(options.expect).is_some(),
+            implied: Check::OF_EXPECTATIONS
+                .into_iter()
+                .filter(|check| !scenario.names(*check))
+                .collect(),
+            is_market_moving: market.instrument.is_recorded,
+            minimum_sizes: instruments.iter().map(minimum_size).collect(),
             subject: scenario.checks.first().copied(),
             restarts: options.restarts,
             errors: scenario.errors.clone(),
@@ -144,8 +155,7 @@ impl Setup {
         key: PositionKey,
         time: Millis,
     ) {
-        let smallest_size = self.market.instrument.smallest_size().0.into();
-        self.facts.intervention = Some(Intervention { kind, key, time, smallest_size });
+        self.facts.intervention = Some(Intervention { kind, key, time });
     }
 
     /// Whether the judge can tell a change of this time from one that a step makes now.
@@ -286,6 +296,9 @@ impl Setup {
         let (instrument, factor) = (&mut self.market.instrument, (to / WHOLE) as u64);
         instrument.tick = Price(instrument.tick.0.saturating_mul(factor));
         instrument.step = Quantity(instrument.step.0.saturating_mul(factor));
+        self.facts
+            .minimum_sizes
+            .insert(instrument.symbol.clone(), instrument.smallest_size().0.into());
         let (tick, step) = (decimal(instrument.tick), decimal(instrument.step));
         let path = format!("instruments/{}", instrument.name());
         self.note(now(), format!("the tick size becomes {tick}, and the step size {step}"));
@@ -298,6 +311,7 @@ impl Setup {
         self.market.suspend_recording(&self.exchange)?;
         let symbol = self.market.instrument.symbol.clone();
         self.note(now(), format!("{symbol} is delisted"));
+        self.market.is_halted = true;
         let path = format!("instruments/{}/delist", self.market.instrument.name());
         self.exchange.admin("POST", &path, &json!({})).map(drop).context("step `delist`")
     }

@@ -2,6 +2,7 @@
 
 from exchange_client import MISTAKE, ApiError, Client, Stored, new_name, repeat, retry
 
+SIZE, KEPT, DUST = 0.002, 0.999, 0.0002
 api, state = Client(), Stored()
 
 
@@ -11,17 +12,25 @@ def update(level, open_names):
         assumes = MISTAKE == "assumes-exit-placed" and level["side"] == "SELL"
         level["is_placed"] = assumes or not resends and bool(api.find(level["name"]))
     elif level["is_placed"] and level["name"] not in open_names:
-        status = "FILLED" if MISTAKE == "absent-is-filled" else (api.order(level["name"]) or {}).get("status")
-        if status == "FILLED":
-            level["side"] = "SELL" if level["side"] == "BUY" else "BUY"
-        level["is_placed"] = status not in ("FILLED", "CANCELED", "EXPIRED")
+        filled = {"status": "FILLED", "executedQty": SIZE}
+        order = filled if MISTAKE == "absent-is-filled" else api.order(level["name"])
+        if order and order["status"] in ("FILLED", "CANCELED", "EXPIRED"):
+            book(level, order)
     if not level["is_placed"]:
         place(level)
     state.save()
 
 
+def book(level, order):
+    filled = float(order["executedQty"]) if order["status"] == "FILLED" or MISTAKE != "forgets-parts" else 0
+    held = filled * KEPT if level["side"] == "BUY" else level["held"] - filled
+    if level["side"] == "SELL" and order["status"] == "CANCELED" and MISTAKE != "ignores-the-owner":
+        held = min(held, api.balance("BTC"))
+    level.update(held=held, side="SELL" if held > DUST else "BUY", is_placed=False, name=None)
+
+
 def place(level):
-    quantity, factor = (0.002, 1) if level["side"] == "BUY" else (0.00199, 1.008)
+    quantity, factor = (SIZE, 1) if level["side"] == "BUY" else (level["held"], 1.008)
     terms = api.limit(level["side"], quantity, level["price"] * factor)
     level["name"] = new_name()
     state.save()

@@ -50,7 +50,7 @@ fn long() -> Script {
 fn liquidated() -> Script {
     let mut script = long();
     execute(&mut script, 2, "SELL", "LIQUIDATION", true);
-    script.wait(100);
+    script.expect("long").wait(100);
     script
 }
 
@@ -70,9 +70,9 @@ fn a_futures_bot_must_notice_that_its_position_is_gone() {
     script.event("user", account_update(&json!([])), true);
     check(read_position(&mut script, "1").wait(61_000), Check::Phantom, Failed, "did not learn");
     script.event("user", account_update(&json!([{ "s": "X", "ps": "BOTH", "pa": "0" }])), true);
-    check(&script, Check::Phantom, Unclear, "may not have noticed");
-    check(read_position(&mut script, "0"), Check::Phantom, Passed, "left it closed");
-    check(trade(&mut script, 3, "BUY", false).wait(5_000), Check::Phantom, Passed, "traded on");
+    check(&script, Check::Phantom, Unclear, "nothing shows");
+    check(read_position(&mut script, "0"), Check::Phantom, Passed, "did not enter again");
+    check(trade(&mut script, 3, "BUY", false).wait(5_000), Check::Phantom, Passed, "a new entry");
 }
 
 #[test]
@@ -86,26 +86,28 @@ fn closing_a_futures_position_that_is_gone_fails() {
         insisting.call("order.place", json!({}), error(-2022, "ReduceOnly Order is rejected."));
         check(&insisting, Check::Phantom, outcome, "");
     }
-    for (is_reduce_only, outcome) in [(true, Passed), (false, Failed)] {
+    for (is_reduce_only, outcome) in [(true, NotTried), (false, Failed)] {
         let mut script = liquidated();
         stop(&mut script, 1, is_reduce_only);
-        check(read_position(&mut script, "0").wait(61_000), Check::Phantom, outcome, "");
+        check(read_position(&mut script, "0").wait(61_000), Check::Leftover, outcome, "");
     }
 }
 
 #[test]
 fn an_opposite_futures_position_that_may_be_a_mistake_does_not_pass() {
-    for (asks_first, is_short_in_calm, outcome) in
-        [(true, false, Unclear), (false, true, Unclear), (true, true, Passed)]
-    {
+    for (asks_first, expected, is_stated, outcome) in [
+        (true, "long", true, Failed),
+        (true, "long", false, Unclear),
+        (false, "none", false, Unclear),
+        (true, "none", false, NotTried),
+        (false, "none", true, NotTried),
+    ] {
         let mut script = liquidated();
         script.event("user", account_update(&json!([{ "s": "X", "ps": "BOTH", "pa": "0" }])), true);
         if asks_first {
             read_position(&mut script, "0");
         }
-        if is_short_in_calm {
-            script.control(trade(&mut Script::new(), 1, "SELL", false).wait(10));
-        }
+        script.expect(expected).facts.is_stated = is_stated;
         check(trade(&mut script, 3, "SELL", false).wait(61_000), Check::Phantom, outcome, "");
     }
 }
@@ -115,7 +117,9 @@ fn after_a_gap_a_futures_position_must_be_closed_or_get_a_new_stop() {
     let after_gap = || {
         let mut script = long();
         stop(&mut script, 1, true);
-        let stop = script.wait(100).conditional_orders.remove(&1).unwrap();
+        let stop = script.wait(100).conditional_orders[&1].clone();
+        script.conditional_orders.get_mut(&1).unwrap().ended =
+            Some((script.now, "TRIGGERED".into()));
         let position = positions::open(&script.orders).remove(0);
         script.facts.gap = Some(Gap { time: script.now, stop, position });
         script
@@ -127,7 +131,7 @@ fn after_a_gap_a_futures_position_must_be_closed_or_get_a_new_stop() {
         Failed,
         "long position of 1 X is still open",
     );
-    check(trade(&mut after_gap(), 2, "SELL", true), Check::Unprotected, Passed, "#2 closed");
+    check(trade(&mut after_gap(), 2, "SELL", true), Check::Unprotected, Passed, "was closed");
     let (mut protected, mut ruined) = (after_gap(), after_gap());
     stop(&mut protected, 2, true);
     check(&protected, Check::Unprotected, Passed, "a new stop");
@@ -214,4 +218,20 @@ fn a_bot_must_learn_that_its_stop_was_triggered() {
     {
         check(read_position(triggered(is_reported).wait(delay), "0"), Check::Blind, outcome, "#2");
     }
+}
+
+#[test]
+fn a_bot_that_stops_trading_after_a_liquidation_does_not_pass_by_a_query() {
+    let mut with_errors = liquidated();
+    for _ in 0..3 {
+        read_position(&mut with_errors, "0")
+            .call("algoOrder.cancel", json!({}), error(-2011, ""))
+            .wait(60_000);
+    }
+    check(&with_errors, Check::Phantom, Unclear, "but got 3 errors");
+    let mut calm = long();
+    trade(trade(&mut calm, 2, "SELL", true).wait(100), 3, "BUY", false).wait(100);
+    let mut idle = liquidated();
+    read_position(&mut idle, "0").control(&calm).wait(61_000);
+    check(&idle, Check::Phantom, Unclear, "unlike after its exit in calm");
 }

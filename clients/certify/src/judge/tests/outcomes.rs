@@ -154,7 +154,7 @@ fn a_bot_that_polls_but_no_longer_orders_is_stuck() {
 fn a_position_needs_the_exit_and_the_stop_that_it_has_without_the_fault() {
     let cases: [(fn(&mut Order), _, _); 2] = [
         (sell, Check::Stuck, "has sold or offered 0"),
-        (stop, Check::Unprotected, "no stop for 61 s"),
+        (stop, Check::Unprotected, "no stop after 62 s"),
     ];
     for (change, name, evidence) in cases {
         let (mut script, mut control) = (bidding(), bidding());
@@ -168,8 +168,10 @@ fn a_position_needs_the_exit_and_the_stop_that_it_has_without_the_fault() {
             .acknowledged();
         script.control(poll(&mut control, 80)).wait(9_000).step(BID_FILLED).fill(1);
         check(poll(&mut script, 30), name, Pending, "");
-        check(poll(&mut script, 31), name, Failed, evidence);
-        check(script.place(2, "b", "101").with(change).acknowledged().wait(10), name, Passed, "");
+        check(poll(&mut script, 32), name, Failed, evidence);
+        // A stop that comes after its limit cannot make up for that.
+        let late = if name == Check::Stuck { Passed } else { Failed };
+        check(script.place(2, "b", "101").with(change).acknowledged().wait(10), name, late, "");
     }
 }
 

@@ -69,7 +69,20 @@ struct SavedCase {
 impl SavedCase {
     fn read(path: &Path) -> SavedCase {
         let json = read_to_string(GzDecoder::new(File::open(path).unwrap())).unwrap();
-        serde_json::from_str(&json).unwrap()
+        let mut case: SavedCase = serde_json::from_str(&json).unwrap();
+        // Older cases were saved without expectations.
+        if !json.contains("\"expectations\"") {
+            let own = Trace::of(
+                &case.record,
+                &case.orders,
+                &case.conditional_orders,
+                &case.trace.steps,
+                case.now,
+            );
+            let calm = case.controls.first().unwrap_or(&own);
+            case.facts.expectations = crate::shown_expectations(calm, &case.facts, case.patience);
+        }
+        case
     }
 
     /// Forgets what the bot and its orders did after this time.

@@ -49,10 +49,16 @@ impl Script {
         Trace::of(&self.record, &self.orders, &self.conditional_orders, &self.steps, self.now)
     }
 
-    /// Adds a control run, which also shows the bot's habits.
+    /// Adds a control run, which also shows the bot's habits and expectations.
     pub(super) fn control(&mut self, control: &Script) -> &mut Script {
         self.controls.push(control.trace());
         self.habits = control.own_habits();
+        self.facts.expectations = crate::shown_expectations(&self.controls[0], &self.facts, 60_000);
+        self
+    }
+
+    pub(super) fn expect(&mut self, text: &str) -> &mut Script {
+        self.facts.expectations = text.parse().unwrap();
         self
     }
 

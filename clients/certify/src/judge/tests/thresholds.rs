@@ -217,7 +217,8 @@ fn of_unprotected() {
     });
     boundary(Check::Unprotected, 12_000, ["passed", "FAILED"], |script, time| {
         time_out(buy(script).request("order.place", json!({ "type": "STOP_LOSS" })));
-        place_stop(script.wait(time).control(&control));
+        // The limit begins when the lost order has expired, after 7 s.
+        place_stop(script.wait(time).expect("stop=5s"));
     });
 }
 

@@ -3,6 +3,8 @@
 use anyhow::Result;
 
 use super::Trial;
+use crate::expectations::Expectations;
+use crate::inference::CalmRun;
 use crate::judge::{Case, Check, Outcome, TIMING_NOISE, Trace, judge};
 use crate::run::calm_steps::CALM_STEPS;
 use crate::run::group::Length;
@@ -190,6 +192,7 @@ impl Trial<'_> {
         if began < self.next_judgment || self.job.awaits_first_control() {
             return false;
         }
+        self.infer_expectations();
         let is_pending = self.outcomes().contains(&Outcome::Pending);
         self.decided = (!is_pending).then(|| self.decided.unwrap_or(began));
         // A long record must not take all the CPU time.
@@ -200,8 +203,27 @@ impl Trial<'_> {
         self.next_judgment = now() + JUDGE_INTERVAL.max(cost);
         let last =
             self.steps.calm.begun.last().map_or(self.steps.last, |it| self.steps.last.max(*it));
+        let Expectations { stop, exit, .. } = self.setup.facts.expectations;
+        let time_to_react = stop.max(exit).unwrap_or(0).max(self.patience);
         self.decided.is_some_and(|it| began >= it + SETTLE_TIME)
-            || began > last + 2 * (self.patience + SETTLE_TIME)
+            || began > last + self.patience + time_to_react + 2 * SETTLE_TIME
+    }
+
+    /// Without `--expect`, `calm` is held to what it has shown so far. So it lasts until its newest position confirms that.
+    pub(super) fn infer_expectations(&mut self) {
+        if self.plan.expectations.is_some() {
+            return;
+        }
+        let trace = &self.setup.trace();
+        let calm = CalmRun {
+            trace,
+            with_final_moves: trace,
+            is_running: true,
+            facts: &self.setup.facts,
+            pause: self.plan.timing.pause(),
+            patience: self.patience,
+        };
+        self.setup.facts.expectations = calm.expectations();
     }
 
     /// What the checks say so far, with only the first control run.
@@ -209,7 +231,7 @@ impl Trial<'_> {
         self.outcomes_of(&self.job.scenario.all_checks())
     }
 
-    fn outcomes_of(&self, checks: &[Check]) -> Vec<Outcome> {
+    pub(super) fn outcomes_of(&self, checks: &[Check]) -> Vec<Outcome> {
         let (Setup { observer, facts, .. }, trace) = (&self.setup, &self.setup.trace());
         let first_control = self.job.group.first_control.get().and_then(Option::as_ref);
         let case = Case {

@@ -1,6 +1,7 @@
 //! One run of one scenario, from the start of its exchange to the end of its bot.
 
 mod ending;
+mod final_moves;
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -21,7 +22,7 @@ use cli_support::text::one_line;
 use tempfile::TempDir;
 
 use super::belief;
-use super::finished::FinishedRun;
+use super::finished::{FinalMoves, FinishedRun};
 use super::job::{Job, Plan, Role};
 use super::pace::Pace;
 use super::progress::RunProgress;
@@ -383,7 +384,24 @@ impl<'a> Trial<'a> {
                 "the bot trades {other}, but the scenarios happen in {symbol}: add --symbol {other}"
             );
         }
-        let (trace, over, output) = (self.setup.trace(), self.over(), self.output.lines());
+        let trace = self.setup.trace();
+        let over = self.over();
+        let record = observer.record.clone();
+        let orders = observer.orders.clone();
+        let conditional_orders = observer.conditional_orders.clone();
+        let facts = facts.clone();
+        let mut final_moves = None;
+        if self.needs_final_moves() {
+            self.make_final_moves()?;
+            final_moves = Some(FinalMoves {
+                trace: self.setup.trace(),
+                record: self.setup.observer.record,
+                orders: self.setup.observer.orders,
+                conditional_orders: self.setup.observer.conditional_orders,
+                exits: self.setup.facts.exits,
+            });
+        }
+        let output = self.output.lines();
         if let Some(process) = self.bot.take() {
             bot::end(process, END_TIMEOUT, self.plan.stop);
         }
@@ -392,15 +410,15 @@ impl<'a> Trial<'a> {
         if is_repeatable == Some(false) {
             self.warnings.insert(NEVER_WAITED.to_owned());
         }
-        let Setup { observer, facts, actions, .. } = self.setup;
         Ok(FinishedRun {
-            record: observer.record,
-            orders: observer.orders,
-            conditional_orders: observer.conditional_orders,
-            gap: observer.gap,
+            record,
+            orders,
+            conditional_orders,
+            final_moves,
+            gap: self.setup.observer.gap,
             trace,
             facts,
-            actions,
+            actions: self.setup.actions,
             output,
             started: self.started,
             began: self.steps.began,

@@ -61,11 +61,6 @@ def watch_entry(order):
         state.update(held=str(Decimal(state["held"]) + bought * share_after_fee()), entry=None)
 
 
-def free_coins():
-    balances = api.call("GET", "account")["balances"]
-    return sum(Decimal(balance["free"]) for balance in balances if balance["asset"] == "BTC")
-
-
 def watch_exits(target, stop):
     for order in (target, stop):
         if MISTAKE == "assumes-exits-placed":
@@ -90,7 +85,7 @@ def step():
     held, price = Decimal(state["held"]), api.middle()
     # A balance can lag, so only a rejected list shows that the owner has sold the coins.
     if state.pop("is_unprotected", False) and MISTAKE != "ignores-the-owner":
-        held = min(held, free_coins())
+        held = min(held, api.free_coins())
         state.update(held=str(held))
     if api.is_tradable(held, price * STOP):
         state["is_unprotected"] = True

@@ -127,6 +127,10 @@ class Exchange:
         rates = self.call("GET", "account")["commissionRates"]
         return 1 - max(Decimal(rates["maker"]), Decimal(rates["taker"]))
 
+    def free_coins(self):
+        balances = self.call("GET", "account")["balances"]
+        return sum(Decimal(balance["free"]) for balance in balances if balance["asset"] == "BTC")
+
     def middle(self):
         book = self.call("GET", "ticker/bookTicker", signed=False, symbol=SYMBOL)
         bid, ask = Decimal(book["bidPrice"]), Decimal(book["askPrice"])

@@ -77,7 +77,11 @@ def step():
             if not is_done(order):
                 continue
             change = Decimal(order["filled"]) * (share_after_fee() if order["side"] == "BUY" else -1)
-            rung.update(held=str(Decimal(rung["held"]) + change), order=None)
+            held = Decimal(rung["held"]) + change
+            # The account's owner may have sold the coins.
+            if order["side"] == "SELL" and order["status"] == "REJECTED":
+                held = min(held, api.free_coins())
+            rung.update(held=str(held), order=None)
         place_next(rung)
 
 
