@@ -70,12 +70,17 @@ fn is_measurement(cell: &[u8]) -> bool {
 
 fn names_market(name: &str) -> bool {
     // Kraken's `market/limit` is the type of an order.
-    !name.contains('/') && (means(name, Column::Venue) || means(name, Column::OtherSymbol))
+    !name.contains('/')
+        && [Column::Venue, Column::OtherSymbol].iter().any(|column| means(name, *column))
 }
 
 fn is_venue(value: &[u8]) -> bool {
     let value = plain(&shown(value));
     VENUES.iter().any(|venue| value.starts_with(venue))
+}
+
+fn is_interval(value: &[u8]) -> bool {
+    !number::is_number(value) && shown(value).parse::<Interval>().is_ok()
 }
 
 /// Whether a value is the name of a venue, a market or a pair.
@@ -112,7 +117,7 @@ pub(super) fn message(
     apart.set(role, Some(position));
     let mut together = columns.clone();
     together.dismissed.push(position);
-    let advice = if one.parse::<Interval>().is_ok() {
+    let advice = if is_interval(values[0]) || means(&name, Column::Interval) {
         "Save each interval in a file of its own".to_owned()
     } else {
         format!("If it is the {}, keep the markets apart with {}", role.word(), flag(&apart))
@@ -191,7 +196,9 @@ impl Divider {
 
     /// The message, if the column divides the rows so far.
     pub(super) fn rejection(&self, columns: &Columns) -> Option<String> {
-        let is_named = names_market(&columns.names[self.position]);
+        let name = &columns.names[self.position];
+        let is_named =
+            names_market(name) || self.layout == Layout::Candles && means(name, Column::Interval);
         self.markets.values().find_map(|parts| {
             let (pair, evidence) = match parts.simultaneous(is_named, self.layout) {
                 Some(pair) => (pair, "cover the same time"),
@@ -265,7 +272,8 @@ impl Parts {
             && self.switches_at_one_time >= RETURNS_MIN.max(self.switches / 3)
             && self.repeated_times <= self.switches_at_one_time / 50
             && self.returns > self.switches / 2;
-        let are_markets = is_named || pair.iter().all(|part| is_market(&part.value));
+        let are_markets =
+            is_named || pair.iter().all(|part| is_market(&part.value) || is_interval(&part.value));
         (are_markets || self.is_in_blocks() || shares_times).then_some(pair)
     }
 

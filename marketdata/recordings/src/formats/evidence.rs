@@ -262,15 +262,20 @@ fn repeated_range(markets: &Markets) -> Option<String> {
     let moves = steps(markets).filter_map(|(row, next)| {
         let [_, high, low, close] = row.candle?;
         let [_, next_high, next_low, next_close] = next.candle?;
-        if row.time == next.time || close == next_close {
+        if row.time == next.time {
             return None;
+        }
+        if close == next_close {
+            // In a quiet market, only the volume moves.
+            let is_inside = low < close && close < high && [high, low] == [next_high, next_low];
+            return is_small_change(row, next).filter(|_| is_inside);
         }
         let is_wide = high.abs_diff(low) > 4 * close.abs_diff(next_close);
         Some(is_wide && (high == next_high || low == next_low))
     });
     let share = Share::of(moves).above(60, 5)?;
     Some(format!(
-        "at {share} moves of the price the high or the low is repeated, as in a ticker with the range of a day"
+        "at {share} moves of the price or the volume, the high or the low is repeated, as in a ticker with the range of a day"
     ))
 }
 
@@ -293,19 +298,24 @@ fn sizes_as_prices(columns: &Columns, markets: &Markets) -> Option<String> {
 /// The sizes of trades differ widely. The volume of a day changes only a little from one row to the next.
 fn running_total(columns: &Columns, markets: &Markets) -> Option<String> {
     let position = columns.position(Column::Quantity)?;
-    if columns.has_header && !plain(columns.names.get(position)?).contains("vol") {
+    let is_volume = !columns.has_header || plain(columns.names.get(position)?).contains("vol");
+    let has_day = columns.names.iter().any(|name| plain(name).contains("24h"));
+    if !is_volume && !has_day {
         return None;
     }
-    let changes = steps(markets).filter_map(|(row, next)| {
-        let size = row.entries.first()?.size;
-        let change = size.abs_diff(next.entries.first()?.size);
-        (change > 0).then_some(change < size / 20)
-    });
-    let share = Share::of(changes).above(80, 10)?;
+    let changes = steps(markets).filter_map(|(row, next)| is_small_change(row, next));
+    let share = Share::of(changes).above(80, 4)?;
     let name = columns.reference(position);
     Some(format!(
         "`{name}` moves by less than 5 % in {share} changes, like the total of a day in a ticker"
     ))
+}
+
+/// `None` if the size stays as it is.
+fn is_small_change(row: &SampleRow, next: &SampleRow) -> Option<bool> {
+    let size = row.entries.first()?.size;
+    let change = size.abs_diff(next.entries.first()?.size);
+    (change > 0).then_some(change < size / 20)
 }
 
 fn share_of_cheaper_buys(markets: &Markets) -> Share {

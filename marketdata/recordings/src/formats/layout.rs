@@ -52,6 +52,7 @@ pub(super) enum Column {
     OtherSymbol,
     Id,
     OrderId,
+    Interval,
     Open,
     High,
     Low,

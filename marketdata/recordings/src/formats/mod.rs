@@ -235,14 +235,14 @@ impl Format {
         }
     }
 
-    /// Whether the rows may be in any order of time. Venues' own archives have a fixed order, so a jump back in
-    /// time is damage there.
+    /// Whether the rows may be in any order of time. Changes of a book and Binance's archives have a fixed order,
+    /// so a jump back in time is damage there.
     pub(crate) fn allows_any_order(&self) -> bool {
         let Some(Shape { columns, .. }) = self.shape() else { return false };
         match columns.layout {
             Layout::Candles | Layout::FundingRates => true,
             Layout::BookChanges | Layout::Bands | Layout::Tickers => false,
-            _ => columns.publisher != Publisher::Tardis && !columns.has(Column::Id),
+            _ => !columns.has(Column::Id),
         }
     }
 

@@ -24,7 +24,7 @@ pub(super) struct Sample {
     records: Vec<ByteRecord>,
 }
 
-/// A trade, or a level of a book.
+/// A trade, a level of a book, or the close and the volume of a candle.
 #[derive(Clone, Copy)]
 pub(super) struct Entry {
     pub(super) side: Option<Side>,
@@ -138,7 +138,7 @@ impl Parser<'_> {
         };
         let mut written = Vec::new();
         match columns.layout {
-            Layout::Candles => {}
+            Layout::Candles => written.push((None, [of(Column::Close), of(Column::Volume)])),
             Layout::Quotes | Layout::LevelPairs => {
                 written.extend(both_sides(Column::QUOTE.map(of)))
             }

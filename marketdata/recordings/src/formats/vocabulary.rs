@@ -66,6 +66,7 @@ const RULES: &[Rule] = &[
     ),
     rule(Column::Id, &["id|nonce|sequence|seq"], "agg|aggregate|trade|update|last|event|snapshot"),
     rule(Column::OrderId, &["order", "id"], ""),
+    rule(Column::Interval, &["interval|timeframe|resolution|granularity"], ""),
     rule(Column::Open, &["open|o"], "price"),
     rule(Column::High, &["high|h|max"], "price"),
     rule(Column::Low, &["low|l|min"], "price"),

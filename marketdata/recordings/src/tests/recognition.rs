@@ -33,6 +33,10 @@ fn a_rejection_has_the_evidence_and_a_flag_that_works() {
     };
     for (text, evidence) in [
         (format!("time,price,qty\n{}", String::from_iter(bursts)), "bursts of rows are ladders"),
+        (
+            table("o,h,l,c,v", 30, |second| format!("50,90,10,51,{}", 5_000 + second)),
+            "range of a day",
+        ),
         (table("bids,asks", 30, changes), "the number of levels jumps"),
         (
             table("price,qty", 9, |_| "9,1\n8,2\n7,3".into()),
@@ -95,6 +99,12 @@ fn a_second_market_is_found_beyond_the_first_rows() {
     let given = given(NAME, text);
     has(&given.failure().1, "`what` divides the rows");
     assert_eq!(pasted(given).open().listings().len(), 2);
+}
+
+#[test]
+fn candles_of_two_intervals_are_not_mixed() {
+    let row = |second| if second == 0 { "2,3,1,2,1\n2,4,1,2,60" } else { "2,3,1,2,1" }.to_owned();
+    has(&given(NAME, table("o,h,l,c,timeframe", 30, row)).failure().1, "each interval in a file");
 }
 
 #[test]
