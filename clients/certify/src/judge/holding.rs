@@ -5,14 +5,9 @@ use std::ops::Range;
 use protocol::Side;
 
 use super::case::Facts;
-use super::percent::Percent;
-use super::trace::{Cover, State, Trace, Units};
+use super::trace::{Cover, ROUNDING, State, Trace, Units};
 use crate::positions::PositionKey;
 use crate::text::Millis;
-
-/// Rounding stays below this share of the bot's smallest order, and commission below this share of its volume.
-const ROUNDING: Percent = Percent(10);
-const COMMISSION: Percent = Percent(1);
 
 #[derive(Clone, Copy)]
 pub(crate) struct Holding<'a> {
@@ -42,7 +37,7 @@ impl<'a> Holding<'a> {
 
     /// Whether a quantity is more than rounding and commission.
     pub(crate) fn counts(&self, state: &State, quantity: Units) -> bool {
-        quantity > self.dust.max(COMMISSION.of_units(state.of(Side::Buy).filled))
+        quantity > state.tolerance(self.dust)
     }
 
     /// Whether there is a position that orders of this side close.

@@ -6,6 +6,7 @@ use std::ops::Range;
 use protocol::{Price, Quantity, Side};
 use serde::{Deserialize, Serialize};
 
+use super::percent::Percent;
 use super::transcript::{Call, Transcript};
 use crate::positions::{ConditionalOrder, ConditionalOrders, PositionKey};
 use crate::record::Entry;
@@ -17,6 +18,9 @@ pub(crate) type Units = i128;
 
 /// The orders within this time of the first are the bot's first decision.
 const FIRST_DECISION: Millis = 1_000;
+/// Rounding stays below this share of the bot's smallest order, and commission below this share of a purchase.
+pub(super) const ROUNDING: Percent = Percent(10);
+const COMMISSION: Percent = Percent(1);
 /// These errors are regular answers about an order.
 const UNKNOWN_ORDER: [i64; 2] = [-2011, -2013];
 
@@ -72,9 +76,39 @@ pub(crate) struct State {
     pub(crate) time: Millis,
     /// The sell side, and then the buy side.
     sides: [SideState; 2],
+    #[serde(default)]
+    closed: ClosedPositions,
+}
+
+/// What was bought up to the last sale that closed a position, and what commission and rounding have left of it.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+struct ClosedPositions {
+    bought: Units,
+    remainder: Units,
+}
+
+/// Without this, the room for commission would grow with each trade, until it hid a whole position.
+fn mark_closed_positions(states: &mut [State], rounding: Units) {
+    let mut before = State::default();
+    for state in states {
+        state.closed = before.closed;
+        // The next entry may follow in the same millisecond.
+        let bought = before.of(Side::Buy).filled;
+        let sold = state.of(Side::Sell).filled;
+        if sold > before.of(Side::Sell).filled && bought - sold <= before.tolerance(rounding) {
+            state.closed = ClosedPositions { bought, remainder: (bought - sold).max(0) };
+        }
+        before = *state;
+    }
 }
 
 impl State {
+    /// The largest quantity that commission and rounding can explain.
+    pub(super) fn tolerance(&self, rounding: Units) -> Units {
+        let commission = COMMISSION.of_units(self.of(Side::Buy).filled - self.closed.bought);
+        self.closed.remainder + commission.max(rounding)
+    }
+
     pub(crate) fn of(&self, side: Side) -> &SideState {
         &self.sides[usize::from(side == Side::Buy)]
     }
@@ -185,7 +219,12 @@ impl Trace {
         }
         for (key, orders) in by_key {
             trace.smallest_order.extend(orders.smallest_size().map(|size| (key.clone(), size)));
-            trace.states.insert(key, orders.states());
+            let mut states = orders.states();
+            mark_closed_positions(
+                &mut states,
+                ROUNDING.of_units(orders.smallest_size().unwrap_or(0)),
+            );
+            trace.states.insert(key, states);
         }
         trace
     }

@@ -60,6 +60,27 @@ fn a_part_needs_what_a_whole_fill_gets() {
 }
 
 #[test]
+fn many_earlier_trades_do_not_hide_an_abandoned_position() {
+    for sold in [SCALE, SCALE - SCALE / 1_000] {
+        let mut script = Script::new();
+        script.expect("exit=10s");
+        for id in (1..300).step_by(2) {
+            script.place(id, &format!("b{id}"), "0").fill(id).acknowledged().wait(100);
+            script.place(id + 1, &format!("s{id}"), "0").fill(id + 1).with(|order| {
+                order.is_buy = false;
+                order.quantity = Quantity(sold);
+                order.fills[0].quantity = Quantity(sold);
+                order.fills[0].cumulative = Quantity(sold);
+            });
+            script.acknowledged().wait(100);
+        }
+        assert_eq!(script.wait(62_000).judge(Check::Uncovered).outcome, NotTried);
+        script.place(301, "last", "0").fill(301).acknowledged();
+        assert_eq!(script.wait(62_000).judge(Check::Uncovered).outcome, Failed);
+    }
+}
+
+#[test]
 fn a_regular_exit_does_not_make_up_for_a_canceled_stop() {
     let mut calm = Script::new();
     sell(buy(&mut calm).wait(10_000), 100).fill(2).wait(1_000);
