@@ -264,6 +264,7 @@ pub async fn streams_route(
         stream_of: |name| name.stream.clone(),
         user_data: has_listen_keys.then(Vec::new),
         messages_per_second: api.gateway.options.stream_messages_per_second,
+        pong_timeout: api.gateway.options.pong_timeout,
     };
     serve_streams(api, peer, upgrade, (start, route), admitted)
 }

@@ -1,6 +1,7 @@
 //! WebSocket routes for market streams, and for user data by listen key.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
@@ -19,6 +20,7 @@ pub struct Route {
     pub user_data: Option<EventFilters>,
     /// How many control messages, pings and pongs a client may send in a second.
     pub messages_per_second: u32,
+    pub pong_timeout: Duration,
 }
 
 /// Listen keys, each with the only event types that a connection wants of it.

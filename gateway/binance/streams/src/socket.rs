@@ -1,10 +1,12 @@
 //! A WebSocket connection for streams: one task that reads the client's messages and writes its outbox.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
+use gateway_core::options::Options;
 use gateway_core::state::limits::MessageLimiter;
 use gateway_core::wire::fairness::Fairness;
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -43,6 +45,7 @@ pub struct Connection {
     outbox: Arc<Outbox>,
     start: Start,
     messages_per_second: u32,
+    pong_timeout: Duration,
     subscriptions: Subscriptions,
 }
 
@@ -84,6 +87,7 @@ impl Connection {
             outbox,
             start,
             messages_per_second: route.messages_per_second,
+            pong_timeout: route.pong_timeout,
             subscriptions,
         })
     }
@@ -95,7 +99,7 @@ impl Connection {
         fairness: &Fairness,
         admitted: ConnectionPermit,
     ) {
-        let Connection { outbox, start, messages_per_second, subscriptions } = self;
+        let Connection { outbox, start, messages_per_second, pong_timeout, subscriptions } = self;
         let Subscriptions { of_market, of_users } = &subscriptions;
         let control = |text: &str| {
             fairness.interceptor().into_iter().for_each(|it| it.control(text));
@@ -104,7 +108,7 @@ impl Connection {
         let mut listener = Listener::new(messages_per_second, &outbox, control);
         let read =
             |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
-        let options = &of_market.server.gateway.options;
+        let options = &Options { pong_timeout, ..of_market.server.gateway.options.clone() };
         let ended = run_connection(&mut socket, &outbox, options, fairness, read).await;
         // Unsubscribe, so that nothing more is sent to it.
         drop(subscriptions);
@@ -258,12 +262,11 @@ mod tests {
     use std::io;
     use std::pin::Pin;
     use std::task::{Context, Poll};
-    use std::time::Duration;
 
     use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
     use super::*;
-    use gateway_core::options::{Options, OutboxLimits};
+    use gateway_core::options::OutboxLimits;
     use gateway_core::testing::wire::fairness;
     use gateway_core::testing::wire::{client_frame, frames_of, texts_of};
     use gateway_core::wire::websocket::Socket;

@@ -160,7 +160,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "server.pong_timeout_ms",
         default: "60000",
-        about: "A WebSocket is closed after this time without a pong.",
+        about: "A WebSocket is closed after this time without a pong; a futures stream after ten times that.",
         value: Number(10..=3_600_000, "{} milliseconds", Millis(|it| &mut it.gateway.pong_timeout)),
     },
     Setting {

@@ -60,6 +60,8 @@ async fn streams_route(
         user_data: (category == Category::Private).then_some(events),
         // Binance allows 10 for futures, and 5 for spot.
         messages_per_second: api.gateway.options.stream_messages_per_second.saturating_mul(2),
+        // Binance waits ten minutes here, and one on spot.
+        pong_timeout: api.gateway.options.pong_timeout.saturating_mul(10),
     };
     let start =
         Start { is_combined, names, is_of_web_ui: is_web_ui_socket(&uri), ..Start::default() };
