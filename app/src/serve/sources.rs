@@ -143,12 +143,9 @@ impl Sources {
             first_time = replay.span.0;
             contract_pasts = replay.contract_pasts;
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
-            replay
-                .pasts
-                .into_iter()
-                .map(CandleState::from)
-                .enumerate()
-                .try_for_each(|past| sender.send(past))?;
+            for (listing, past) in replay.pasts.into_iter().enumerate() {
+                sender.send((listing, CandleState::from(past)))?;
+            }
             (rounds, span) = (Some(replay.rounds), Some(replay.span));
             (recording, first_marks) = (Some(replay.recording), replay.first_marks);
             replay.listings
