@@ -99,6 +99,12 @@ fn a_node_that_hears_its_leader_seconds_late_is_behind() {
         let closed = trades.take_if(|_| !staleness.is_null()).map(|mut open| open.until_closed());
         closed.is_some_and(|(_, _, reason)| reason.contains("too far behind its cluster"))
     });
+    // At the limit itself, each message of the leader makes the node current for a moment.
+    let beyond_limit = began.elapsed() * 5 / 4;
+    until("it is well behind", || {
+        links.set(follower + 1, Rule::Passes, Rule::Delayed(began.elapsed() / 2));
+        began.elapsed() > beyond_limit && !staleness(server).is_null()
+    });
     assert_presents_nothing(server);
 }
 
