@@ -1,4 +1,4 @@
-//! What a bot's account must look like in every run, as `--expect` and scenario files state it.
+//! The expectations about a bot's account, as `--expect` and scenario files state them.
 
 use std::fmt;
 use std::str::FromStr;

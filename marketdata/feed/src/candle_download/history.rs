@@ -73,7 +73,7 @@ impl CandleHistory {
     }
 
     /// The series that the tickers and the open candles still need: seconds, a day of minutes, and a page of hours.
-    /// Its neighbor stands in for one that fails.
+    /// If one fails, the nearest interval is used instead.
     pub(super) fn lacking_recent(&self, now: Stamp) -> impl Iterator<Item = &Series> {
         let mut working =
             self.series.iter().filter(|series| !series.is_unavailable && !series.is_failing());

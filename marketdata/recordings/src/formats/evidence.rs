@@ -1,4 +1,4 @@
-//! What the rows of each kind of table look like. Each check returns the evidence against a reading.
+//! The checks of the rows of each kind of table. Each returns the evidence against a reading.
 //!
 //! The checks ask what most rows do, because real files have single rows of any form.
 
