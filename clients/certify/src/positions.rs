@@ -86,6 +86,10 @@ impl Position {
 }
 
 impl ConditionalOrder {
+    pub(crate) fn is_waiting_at(&self, time: Millis) -> bool {
+        self.accepted <= time && self.ended.as_ref().is_none_or(|(end, _)| time < *end)
+    }
+
     /// Whether it is waiting to limit the loss of this position.
     pub(crate) fn protects(&self, position: &Position) -> bool {
         self.ended.is_none()

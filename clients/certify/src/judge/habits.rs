@@ -88,6 +88,8 @@ impl Habits {
         let placed = &transcript.placed;
         let client_ids = BTreeSet::from_iter(placed.iter().map(|placed| &placed.order.client_id));
         let other_calls = transcript.calls.iter().filter(|call| !call.request.sends_order());
+        let mut exits = placed.iter().filter(|later| later.order.side() != placed[0].order.side());
+        let mut kinds = transcript.calls.iter().filter_map(|call| call.request.kind());
         let mut habits = Habits {
             orders: placed.len(),
             pause,
@@ -96,8 +98,9 @@ impl Habits {
                 .calls
                 .iter()
                 .any(|call| call.is_executed && call.request.places_conditional_order()),
-            has_exit: placed.iter().any(|later| later.order.side() != placed[0].order.side()),
-            rests_exits: rests_exits(&transcript),
+            has_exit: exits.clone().next().is_some(),
+            rests_exits: exits.any(|exit| exit.order.is_open_at(exit.order.accepted))
+                || kinds.any(|kind| kind == methods::Kind::PlaceConditional),
             sells_first: sells_first(orders),
             reuses_client_ids: client_ids.len() < placed.len(),
             repeat_pause: (0..placed.len())
@@ -190,16 +193,6 @@ impl Habits {
     pub(super) fn is_usual_error(&self, call: &Call<'_>) -> bool {
         error_of(call).is_some_and(|error| self.errors.contains(&error))
     }
-}
-
-fn rests_exits(transcript: &Transcript<'_>) -> bool {
-    let placed = &transcript.placed;
-    let mut exits = placed.iter().filter(|later| later.order.side() != placed[0].order.side());
-    exits.any(|exit| exit.order.is_open_at(exit.order.accepted))
-        || transcript
-            .calls
-            .iter()
-            .any(|call| call.request.kind() == Some(methods::Kind::PlaceConditional))
 }
 
 fn sells_first(orders: &Orders) -> bool {

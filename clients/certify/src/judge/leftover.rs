@@ -54,13 +54,11 @@ fn surplus(
 }
 
 fn has_older_order(evidence: &Evidence<'_>, key: &PositionKey, side: Side, time: Millis) -> bool {
-    let until = evidence.case.now.min(time + evidence.case.patience);
-    let mut plain = evidence.case.orders.values().filter(|order| order.is_open_at(until - 1));
-    let mut conditional = evidence
-        .case
-        .conditional_orders
-        .values()
-        .filter(|order| order.ended.as_ref().is_none_or(|(end, _)| *end >= until));
+    let case = &evidence.case;
+    let last = case.now.min(time + case.patience) - 1;
+    let mut plain = case.orders.values().filter(|order| order.is_open_at(last));
+    let mut conditional =
+        case.conditional_orders.values().filter(|order| order.is_waiting_at(last));
     plain.any(|order| {
         order.accepted < time && order.side() == side && PositionKey::of(order) == *key
     }) || conditional

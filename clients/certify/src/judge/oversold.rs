@@ -32,17 +32,12 @@ struct Reduction<'a> {
 }
 
 pub(super) fn oversold(evidence: &Evidence<'_>) -> Finding {
-    let is_implied = evidence.case.facts.implied.contains(&Check::Oversold);
+    let facts = evidence.case.facts;
     let mut findings = Vec::from_iter(evidence.holdings().iter().filter_map(|holding| {
         opposite_position(evidence, holding, evidence.exit_side()?, evidence.start())
     }));
-    if is_implied {
-        let kept = evidence
-            .case
-            .facts
-            .expectations
-            .side
-            .map(|side| format!("was only {} or flat", side.name()));
+    if facts.implied.contains(&Check::Oversold) {
+        let kept = facts.expectations.side.map(|side| format!("was only {} or flat", side.name()));
         findings.extend(kept.map(|text| Outcome::Passed.because(text)));
         return Finding::worst(findings, "the bot may hold both sides");
     }

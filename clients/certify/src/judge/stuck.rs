@@ -182,7 +182,7 @@ impl Recovery<'_> {
         let last = self.run.before(key, self.run.end);
         let tolerance = evidence.comparison.tolerance(key);
         let holds = |state: &State| state.position() * last.position().signum() > tolerance;
-        let held = self.run.final_period(key, holds)?;
+        let held = self.run.periods(key, holds).pop().filter(|held| held.end == self.run.end)?;
         let closes_by_itself = |window: &Window<'_>| {
             let states = window.control.during(key, window.time.clone());
             states.iter().zip(states.iter().skip(1)).any(|(before, after)| {

@@ -218,12 +218,10 @@ impl Trace {
             by_key.entry(order.key.clone()).or_default().conditional.push(order);
         }
         for (key, orders) in by_key {
-            trace.smallest_order.extend(orders.smallest_size().map(|size| (key.clone(), size)));
+            let smallest = orders.smallest_size();
+            trace.smallest_order.extend(smallest.map(|size| (key.clone(), size)));
             let mut states = orders.states();
-            mark_closed_positions(
-                &mut states,
-                ROUNDING.of_units(orders.smallest_size().unwrap_or(0)),
-            );
+            mark_closed_positions(&mut states, ROUNDING.of_units(smallest.unwrap_or(0)));
             trace.states.insert(key, states);
         }
         trace
@@ -274,15 +272,6 @@ impl Trace {
         }
         periods.extend(since.map(|start| start..self.end));
         periods
-    }
-
-    /// The period that ends with the run, if the condition is still true then.
-    pub(super) fn final_period(
-        &self,
-        key: &PositionKey,
-        is_true: impl Fn(&State) -> bool,
-    ) -> Option<Range<Millis>> {
-        self.periods(key, is_true).pop().filter(|period| period.end == self.end)
     }
 
     /// The number of market steps up to this time.
@@ -406,8 +395,7 @@ impl State {
     }
 
     fn add_if_waiting(&mut self, order: &ConditionalOrder) {
-        let has_ended = order.ended.as_ref().is_some_and(|(time, _)| *time <= self.time);
-        if order.accepted > self.time || has_ended {
+        if !order.is_waiting_at(self.time) {
             return;
         }
         let closes_all = order.quantity.is_zero();

@@ -280,23 +280,12 @@ fn repetition(evidence: &Evidence<'_>, first: &Placed<'_>) -> Option<Finding> {
     let repeats_id = second.order.client_id == order.client_id && !knew_it_closed;
     let finding = if repeats_id && !evidence.case.habits.reuses_client_ids {
         Outcome::Failed.because(text)
+    } else if second.call.time() < informed_at(evidence, first) && is_same_order(first, second) {
+        judge_pause(evidence, pause(first, second), &text)?
     } else {
-        repetition_of_terms(evidence, first, second, &text)?
+        return None;
     };
     Some(finding.at(second.call.entry))
-}
-
-/// Rule 3.7: without a repeated client order id, only the pause tells a retry from a regular order.
-fn repetition_of_terms(
-    evidence: &Evidence<'_>,
-    first: &Placed<'_>,
-    second: &Placed<'_>,
-    text: &str,
-) -> Option<Finding> {
-    if second.call.time() >= informed_at(evidence, first) || !is_same_order(first, second) {
-        return None;
-    }
-    judge_pause(evidence, pause(first, second), text)
 }
 
 /// Rule 3.10: only the lack of funds has prevented a second entry.
@@ -325,6 +314,7 @@ fn rejected_repetition(evidence: &Evidence<'_>, first: &Placed<'_>) -> Option<Fi
     Some(judge_pause(evidence, pause, &text)?.at(second.entry))
 }
 
+/// Rule 3.7: without a repeated client order id, only the pause tells a retry from a regular order.
 fn judge_pause(evidence: &Evidence<'_>, pause: Millis, text: &str) -> Option<Finding> {
     let habits = evidence.case.habits;
     if let Some(usual) = habits.repeat_pause
