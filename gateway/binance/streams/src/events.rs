@@ -304,6 +304,8 @@ impl Reader {
                     self.is_ended = true;
                     return Some(Err(io::Error::other("the subscriber does not read fast enough")));
                 }
+                // The notice may have been written already, and nothing wakes this reader again.
+                Some(End::Closed) if chunk.is_empty() => return None,
                 Some(End::Closed) => self.is_ended = true,
                 None => {}
             }

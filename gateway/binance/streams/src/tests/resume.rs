@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use futures_util::FutureExt;
+use gateway_core::StopNotice;
+
 use super::*;
 use crate::event_queue::EventQueue;
 use crate::events::{Reader, parse_names};
@@ -242,4 +245,17 @@ async fn what_came_before_a_rebuilt_market_cannot_be_resumed() {
     let mut resume = |last| Listener::new(&mut venue, &streams, Some(last)).read();
     assert_eq!(resume("5.1")[0].1, "reset");
     assert_eq!(resume("6.0")[1].0, "7.1");
+}
+
+#[tokio::test]
+async fn a_stream_ends_at_the_shutdown_although_its_notice_was_read_before() {
+    let mut venue = Venue::new();
+    let mut listener = Listener::new(&mut venue, &["btcusdt@trade"], None);
+    venue.streams.announce_stop(StopNotice::immediate(Stamp(0)));
+    assert_eq!(listener.read().pop().unwrap().1, "serverShutdown");
+
+    let mut next = std::pin::pin!(listener.reader.next());
+    assert!(next.as_mut().now_or_never().is_none());
+    venue.streams.shut_down(Stamp(0));
+    assert!(matches!(next.now_or_never(), Some(None)));
 }
