@@ -8,6 +8,7 @@ mod random;
 use std::path::PathBuf;
 
 use bus::{LoggedEvent, Slot};
+use core_tests::support::on_disk;
 use engine::RULES_VERSION;
 use inspect::explain::{ExplainOptions, explain, explain_json};
 use node::Node;
@@ -17,8 +18,6 @@ use random_market::slots;
 use replication::{Durability, VirtualClock};
 use serde_json::Value;
 use story::{SlotTracker, Step, StoryParser};
-
-use crate::support::on_disk;
 
 /// A log that is being written through a node, with its events.
 struct Writer {

@@ -3,8 +3,9 @@
 
 use crate::cargo::{call, cargo, output};
 use crate::coverage::Coverage;
-use crate::crates::Row;
+use crate::crates::{CORE_TESTS, Row};
 use crate::files::tree;
+use crate::scope::Scope;
 use crate::{dependencies, testing, tidy};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde_json::Value;
@@ -39,21 +40,17 @@ pub(crate) fn run(root: &Path, since: Option<&str>) -> Result<()> {
     call(cargo(root).args(["fmt", "--all", "--check"])).context("run `cargo fmt --all`")?;
     step("tidy");
     tidy::run(root)?;
-    step("build the tests");
-    let programs = build_tests(root)?;
     testing::with_skip_log(root, |skip_log| {
-        for program in &programs {
-            if program.target != SYSTEM_TARGET && coverage.packages.contains(program.package) {
-                step(&format!("tests of {}", program.package));
-                call(program.command(skip_log)?.arg("--quiet"))?;
+        let mut tested = BTreeSet::new();
+        for (scope, name) in [(Scope::Core, "the core's"), (Scope::Workspace, "the other")] {
+            step(&format!("build {name} tests"));
+            for program in build_tests(root, scope)? {
+                if tested.insert((program.package, program.target.clone())) {
+                    run_covering_tests(&program, &coverage, skip_log, &step)?;
+                }
             }
         }
-        if coverage.system_tests.is_empty() {
-            return Ok(());
-        }
-        step(&format!("system tests: {}", listed(&coverage.system_tests)));
-        let system = programs.iter().find(|program| program.target == SYSTEM_TARGET);
-        run_system_tests(system.context("cargo has built no system tests")?, &coverage, skip_log)
+        Ok(())
     })?;
     step("clippy");
     // On the entire workspace, because cargo checks only what changed and the crates that use it.
@@ -77,10 +74,9 @@ fn changed_files(root: &Path, since: &str) -> Result<Vec<String>> {
     Ok((changed + &new).split_terminator('\0').map(str::to_owned).collect())
 }
 
-/// Builds as `cargo xtask test` does. With `-p`, cargo would resolve other features, and compile many packages again.
-fn build_tests(root: &Path) -> Result<Vec<TestProgram>> {
-    let arguments = ["test", "--workspace", "--no-run", "--message-format=json-render-diagnostics"];
-    let messages = output(cargo(root).args(arguments))?;
+fn build_tests(root: &Path, scope: Scope) -> Result<Vec<TestProgram>> {
+    let arguments = ["test", "--no-run", "--message-format=json-render-diagnostics"];
+    let messages = output(cargo(root).args(arguments).args(scope.arguments()))?;
     let mut programs = Vec::new();
     for line in messages.lines() {
         let message: Value = serde_json::from_str(line).context("a message of cargo")?;
@@ -88,7 +84,7 @@ fn build_tests(root: &Path) -> Result<Vec<TestProgram>> {
             programs.push(TestProgram::of(root, &message).context(format!("cargo said {line}"))?);
         }
     }
-    programs.sort_by_key(|program| program.package);
+    programs.sort_by_key(|program| (program.is_selected_by_module(), program.package));
     Ok(programs)
 }
 
@@ -103,6 +99,11 @@ impl TestProgram {
         })
     }
 
+    /// These take minutes, so only some of their modules run, and after the unit tests.
+    fn is_selected_by_module(&self) -> bool {
+        self.package == CORE_TESTS || self.target == SYSTEM_TARGET
+    }
+
     fn command(&self, skip_log: &Path) -> Result<Command> {
         let mut command = Command::new(&self.executable);
         command.current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
@@ -112,14 +113,30 @@ impl TestProgram {
     }
 }
 
-/// Passes full names, because a filter matches anywhere: `history` would also select `serve::history`.
-fn run_system_tests(program: &TestProgram, coverage: &Coverage, skip_log: &Path) -> Result<()> {
+fn run_covering_tests(
+    program: &TestProgram,
+    coverage: &Coverage,
+    skip_log: &Path,
+    step: &dyn Fn(&str),
+) -> Result<()> {
+    if !program.is_selected_by_module() {
+        if coverage.packages.contains(program.package) {
+            step(&format!("tests of {}", program.package));
+            call(program.command(skip_log)?.arg("--quiet"))?;
+        }
+        return Ok(());
+    }
+    // Full names, because a filter matches anywhere: `history` would also select `serve::history`.
     let list = output(program.command(skip_log)?.arg("--list"))?;
     let names = list.lines().filter_map(|line| line.strip_suffix(": test"));
     let selected = Vec::from_iter(names.filter(|name| coverage.has_system_test(name)));
-    ensure!(!selected.is_empty(), "no system test is in {}", listed(&coverage.system_tests));
+    // Tidy has checked that each module has tests in one of the two programs.
+    if selected.is_empty() {
+        return Ok(());
+    }
+    step(&format!("{} tests of {}", selected.len(), program.target));
     let status = program.command(skip_log)?.args(["--quiet", "--exact"]).args(selected).status()?;
-    ensure!(status.success(), "{status} of the system tests");
+    ensure!(status.success(), "{status} of the tests of {}", program.target);
     Ok(())
 }
 

@@ -4,7 +4,7 @@ use crate::crates::{EMBEDDED, ROWS, Row};
 use crate::files::{File, Finding};
 use std::collections::BTreeSet;
 
-const SYSTEM_TEST_SOURCES: &str = "tests/system/src/";
+const SYSTEM_TEST_SOURCES: [&str; 2] = ["tests/core/src/", "tests/system/src/"];
 /// The engine's rules are tested after every change, because that takes only seconds.
 const RULE_TESTS: &str = "rule-tests";
 
@@ -25,7 +25,13 @@ impl Coverage {
         let mut coverage = Coverage::default();
         coverage.packages.insert(RULE_TESTS.to_owned());
         for path in changed {
-            if let Some(row) = Row::of_file(path) {
+            if let Some(module) = module_of(path) {
+                if has_tests(&module, files) {
+                    coverage.system_tests.insert(module);
+                } else {
+                    coverage.changed_helpers.insert(path.clone());
+                }
+            } else if let Some(row) = Row::of_file(path) {
                 let users = uses.iter().filter(|(_, used)| used == row.package);
                 coverage.packages.extend(users.map(|(user, _)| user.clone()));
                 coverage.packages.insert(row.package.to_owned());
@@ -33,12 +39,6 @@ impl Coverage {
                     .system_tests
                     .extend(row.system_tests.split_whitespace().map(str::to_owned));
                 coverage.suites.extend(row.suites.split_whitespace().map(str::to_owned));
-            } else if let Some(module) = module_of(path) {
-                if has_tests(&module, files) {
-                    coverage.system_tests.insert(module);
-                } else {
-                    coverage.changed_helpers.insert(path.clone());
-                }
             } else if let Some(suite) = suite_of(path).filter(|suite| is_suite(suite, files)) {
                 coverage.suites.insert(suite.to_owned());
             }
@@ -57,7 +57,8 @@ fn is_within(name: &str, module: &str) -> bool {
 }
 
 fn module_of(path: &str) -> Option<String> {
-    let module = path.strip_prefix(SYSTEM_TEST_SOURCES)?.strip_suffix(".rs")?;
+    let file = SYSTEM_TEST_SOURCES.iter().find_map(|folder| path.strip_prefix(folder))?;
+    let module = file.strip_suffix(".rs")?;
     Some(module.trim_end_matches("/mod").replace('/', "::"))
 }
 
@@ -131,7 +132,8 @@ mod tests {
         let coverage = coverage_of("tests/system/src/history.rs");
         assert!(coverage.has_system_test("history::any_test"));
         assert!(!coverage.has_system_test("serve::history::any_test"));
-        let helper = "tests/system/src/support.rs";
+        assert!(coverage_of("tests/core/src/power.rs").has_system_test("power::any_test"));
+        let helper = "tests/core/src/support.rs";
         assert_eq!(Vec::from_iter(coverage_of(helper).changed_helpers), [helper]);
     }
 

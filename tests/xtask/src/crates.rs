@@ -8,7 +8,7 @@ pub(crate) struct Row {
     pub(crate) package: &'static str,
     /// Packages, or [`ANY_ABOVE`].
     may_use: &'static str,
-    /// The modules of the system tests that `cargo xtask check` runs after a change.
+    /// The modules of `tests/core` and `tests/system` that `cargo xtask check` runs after a change.
     pub(crate) system_tests: &'static str,
     /// The acceptance suites that cover it. They need a release build, so `check` only names them.
     pub(crate) suites: &'static str,
@@ -18,6 +18,8 @@ const ANY_ABOVE: &str = "any above";
 
 /// Every crate may use this one in its tests.
 pub(crate) const TEST_SUPPORT: &str = "test-support";
+
+pub(crate) const CORE_TESTS: &str = "core-tests";
 
 /// A crate uses only crates above it.
 pub(crate) const ROWS: &[Row] = &[
@@ -83,6 +85,8 @@ pub(crate) const ROWS: &[Row] = &[
     row("app", "outcry", ANY_ABOVE).system_tests("manual serve::decisions serve::demo serve::logging serve::manual serve::modes serve::operations serve::shutdown").suites("guides"),
     row("tests/support", TEST_SUPPORT, "sdk"),
     row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
+    row("tests/core", CORE_TESTS, "protocol cli-support store bus story engine replication node inspect random-market simulation test-support rule-tests"),
+    row("tests/features", "features", ANY_ABOVE),
     row("tests/fuzz", "fuzz", ANY_ABOVE),
     row("tests/bench", "bench", ANY_ABOVE),
     row("tests/soak", "soak", "protocol platform fix sdk drill test-support"),

@@ -14,6 +14,7 @@ mod imports;
 mod package;
 mod release;
 mod sbe;
+mod scope;
 mod site;
 mod soak;
 mod soak_cluster;
@@ -25,6 +26,7 @@ mod tidy;
 use anyhow::{Context, Result, bail, ensure};
 use cargo::{call, cargo, root, target_folder};
 use package::Source;
+use scope::Scope;
 use std::env;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
@@ -34,6 +36,7 @@ const USAGE: &str = "\
 usage: cargo xtask <what>
   check [--since COMMIT]       the quick check: format, tidy, the tests that cover the change, and clippy
   test [FILTER]                installs what the tests need, and runs them all
+  test --core [FILTER]         only those of the engine, the store, recovery and Raft
   fetch [--server URL]         downloads the recordings and schema files without which some tests are skipped
   release                      the fastest binary: built with profile-guided optimization
   package [--target TRIPLE | --program FILE] [wheel|npm|image|deb]
@@ -93,7 +96,8 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
     match arguments {
         ["check"] => check::run(root, None),
         ["check", "--since", commit] => check::run(root, Some(commit)),
-        ["test", arguments @ ..] => testing::all(root, arguments),
+        ["test", "--core", arguments @ ..] => testing::run(root, Scope::Core, arguments),
+        ["test", arguments @ ..] => testing::run(root, Scope::Workspace, arguments),
         ["fetch", flags @ ..] => call(Command::new(root.join("tests/data/fetch")).args(flags)),
         ["release"] => release::run(root),
         ["package", "--program", program, kinds @ ..] => {
@@ -177,7 +181,7 @@ fn golden(root: &Path) -> Result<()> {
     for (package, filter) in [
         ("rule-tests", "golden"),
         ("certify", "golden"),
-        ("outcry", "determinism"),
+        (crates::CORE_TESTS, "determinism"),
         ("outcry", "records_page"),
         ("outcry", "report_page"),
         ("gateway", "metrics_page"),

@@ -2,6 +2,7 @@
 //! the suite with larger counts and a fresh seed.
 
 use crate::cargo::{call, cargo, output, target_folder};
+use crate::crates::CORE_TESTS;
 use crate::soak_cluster;
 use crate::testing::{Selection, cargo_test};
 use anyhow::{Context, Result, ensure};
@@ -27,7 +28,11 @@ const MODEL: LongRun = LongRun {
     variable: "OUTCRY_SOAK_COMMANDS",
     default_count: 100_000_000,
 };
-pub(crate) const SIMULATOR_KILLS: LongRun = system("crash", "OUTCRY_CRASH_RUNS", 1_000);
+pub(crate) const SIMULATOR_KILLS: LongRun = LongRun {
+    tests: Selection { package: CORE_TESTS, filter: "crash" },
+    variable: "OUTCRY_CRASH_RUNS",
+    default_count: 1_000,
+};
 pub(crate) const SERVER_KILLS: LongRun = system("serve::killed", "OUTCRY_SERVE_CRASH_RUNS", 500);
 pub(crate) const PROCESS_KILLS: LongRun =
     system("serve::processes::killed", "OUTCRY_PROCESSES_CRASH_RUNS", 500);

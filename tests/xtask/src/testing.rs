@@ -1,6 +1,7 @@
 //! `cargo xtask test`, and the runs of single tests that other tasks start.
 
 use crate::cargo::{call, cargo, output, target_folder};
+use crate::scope::Scope;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -13,17 +14,20 @@ pub(crate) const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
 /// Many tests wait for a server or a disk, so more of them run at once than there are cores.
 const TESTS_PER_CORE: usize = 2;
 
-/// Installs the programs that the tests need, and runs all tests.
-pub(crate) fn all(root: &Path, arguments: &[&str]) -> Result<()> {
-    call(&mut Command::new(root.join(".ci/tools")))?;
+/// Installs the programs that the tests need, and runs the tests.
+pub(crate) fn run(root: &Path, scope: Scope, arguments: &[&str]) -> Result<()> {
+    if matches!(scope, Scope::Workspace) {
+        call(&mut Command::new(root.join(".ci/tools")))?;
+    }
     // Cargo calls a run of no tests a success.
     let separator = (!arguments.contains(&"--")).then_some("--");
     let mut list = cargo_test(root)?;
-    list.arg("--workspace").args(arguments).args(separator);
+    list.args(scope.arguments()).args(arguments).args(separator);
     ensure!(lists_a_test(&mut list)?, "`cargo test {}` selects no test", arguments.join(" "));
     with_skip_log(root, |log| {
         let mut tests = cargo_test(root)?;
-        call(tests.args(["--workspace", "--no-fail-fast"]).args(arguments).env(SKIP_LOG, log))
+        tests.args(scope.arguments()).arg("--no-fail-fast");
+        call(tests.args(arguments).env(SKIP_LOG, log))
     })
 }
 

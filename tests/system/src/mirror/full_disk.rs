@@ -6,6 +6,7 @@ use std::thread;
 use ::feed::update::{Change, Detail, Listing, MarketUpdate};
 use ::mirror::{LiveMirrors, MirrorStatus, Mirrors};
 use bus::EventReader;
+use core_tests::support::{attach, fused, simulated};
 use node::{Node, RunningNode, venue};
 use protocol::mirror::{MirrorPolicy, SetMirror};
 use protocol::*;
@@ -15,7 +16,6 @@ use story::StoryParser;
 use test_support::until;
 
 use super::exchange::INSTRUMENT;
-use crate::support::{attach, fused, simulated};
 
 fn venue() -> Vec<Command> {
     let mut language = StoryParser::new(engine::RULES_VERSION);

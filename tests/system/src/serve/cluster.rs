@@ -9,6 +9,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
+use core_tests::support::for_each_event;
 use drill::{Links, Rule};
 use node::offline::Folder;
 use protocol::event::OrderAccepted;
@@ -19,7 +20,6 @@ use test_support::{pause, until};
 
 use super::child::{Server, Setting};
 use super::http::Http;
-use crate::support::for_each_event;
 
 const NODES: usize = 3;
 const KILLS: usize = 6;

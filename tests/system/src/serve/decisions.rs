@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use core_tests::support::{attach, fused, on_disk};
 use node::seal::Sealer;
 use node::venue::{VenueState, set_up};
 use node::{Node, RunningNode};
@@ -18,7 +19,6 @@ use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
 use super::cluster::{ELECTION_TIMEOUT_MS, begin, is_ready, peer_addresses, start_all};
 use super::http::Http;
-use crate::support::{attach, fused, on_disk};
 
 const VENUE: &str = r#"
 [[instrument]]

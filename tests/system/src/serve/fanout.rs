@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy};
 use binance_streams::Relay;
+use core_tests::support::for_each_event;
 use marketdata::{History, Market};
 use node::offline::Folder;
 use protocol::event::CommandBegan;
@@ -19,7 +20,6 @@ use super::child::{Process, Server, Setting};
 use super::cluster;
 use super::http::{Http, rest};
 use crate::nats::{StoredMessage, TcpProxy, read_all, start_nats, with_jetstream};
-use crate::support::for_each_event;
 
 const STREAM: &str = "OUTCRY";
 /// The number of rounds in the test suite, and the variable that sets more.

@@ -1,5 +1,6 @@
 //! The repair of a log whose time ran ahead.
 
+use core_tests::support::{attach, fused, on_disk};
 use node::venue::set_up;
 use node::{Node, RunningNode};
 use outcry::repair_clock::repair_clock;
@@ -11,7 +12,6 @@ use serde_json::{Value, json};
 use super::api::{now_ms, rows};
 use super::child::{Server, Setting, output};
 use super::http::Http;
-use crate::support::{attach, fused, on_disk};
 
 const DAY_MS: u64 = 86_400_000;
 

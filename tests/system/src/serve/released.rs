@@ -5,6 +5,7 @@ use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 
+use core_tests::released::ReleasedFolder;
 use engine::Engine;
 use node::offline::Folder;
 use protocol::Text;
@@ -12,7 +13,6 @@ use serde_json::Value;
 
 use super::api::{balances, rows};
 use super::child::{Server, Setting};
-use crate::format::ReleasedFolder;
 
 #[test]
 fn a_released_folder_is_served_as_it_was_left() {

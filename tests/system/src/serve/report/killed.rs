@@ -10,6 +10,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use core_tests::child::{simulate_if_child, start_child};
+use core_tests::support::{for_each_event, on_disk};
 use node::Node;
 use node::offline::Folder;
 use protocol::event::{InstrumentDefined, Trade};
@@ -20,10 +22,9 @@ use test_support::{TIMEOUT, pause, until};
 
 use super::postgres::Postgres;
 use super::tables::{check_equal, check_ledger, target, trades};
-use crate::crash::start_child;
 use crate::serve::child::Process;
-use crate::support::{for_each_event, on_disk};
 
+const CHILD_TEST: &str = "serve::report::killed::tables_are_those_of_the_log_whatever_is_killed";
 /// The variable that sets the kills per kind of database, and the number in the test suite.
 const RUNS: &str = "OUTCRY_CRASH_REPORT_RUNS";
 const RUNS_IN_SUITE: u64 = 20;
@@ -80,7 +81,7 @@ fn data(folder: &Path) -> PathBuf {
 }
 
 fn exchange(folder: &Path, start: u64, responses: &Arc<AtomicU64>) -> Child {
-    let mut child = start_child(folder, Durability::Async, start, COMMANDS_PER_SECOND);
+    let mut child = start_child(CHILD_TEST, folder, Durability::Async, start, COMMANDS_PER_SECOND);
     let (lines, responses) =
         (BufReader::new(child.stdout.take().unwrap()).lines(), Arc::clone(responses));
     thread::spawn(move || {
@@ -176,6 +177,7 @@ fn check(url: &str, database: Option<&mut Postgres>) {
 
 #[test]
 fn tables_are_those_of_the_log_whatever_is_killed() {
+    simulate_if_child();
     let folder = tempfile::tempdir().unwrap();
     check(&format!("sqlite:{}", folder.path().join("report.db").display()), None);
 }

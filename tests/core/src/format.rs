@@ -1,7 +1,6 @@
 //! Tests of the on-disk format: docs/internals/format.md is correct, and logs of earlier builds can be read.
 
 use std::fs;
-use std::path::{Path, PathBuf};
 
 use cli_support::Signals;
 use engine::{Engine, RULES_VERSION};
@@ -11,13 +10,9 @@ use protocol::{Command, Envelope, Event, FeedEvent};
 use random_market::Shape;
 use replication::Durability;
 use simulation::{Lockstep, Planner, Simulation};
-use tempfile::TempDir;
 
+use crate::released::ReleasedFolder;
 use crate::support::{on_disk, small};
-
-fn in_tests(path: &str) -> PathBuf {
-    test_support::repository_path("tests/system").join(path)
-}
 
 /// This build must know every file schema in the document's table of releases.
 #[test]
@@ -48,27 +43,7 @@ fn every_released_schema_is_readable() {
     }
 }
 
-/// A data folder of the first release, which is never regenerated. If a test on it fails, a record kind has
-/// changed its bytes or its meaning.
-pub(crate) struct ReleasedFolder {
-    /// The data folder is its subfolder `data`.
-    pub(crate) folder: TempDir,
-    outcome: String,
-}
-
 impl ReleasedFolder {
-    pub(crate) fn copied() -> ReleasedFolder {
-        let released = in_tests("golden-log");
-        let folder = tempfile::tempdir().unwrap();
-        copy(&released.join("data"), &folder.path().join("data"));
-        let outcome = fs::read_to_string(released.join("outcome")).unwrap().trim_end().to_owned();
-        ReleasedFolder { folder, outcome }
-    }
-
-    pub(crate) fn data(&self) -> PathBuf {
-        self.folder.path().join("data")
-    }
-
     /// The outcome of a replay of the complete log.
     fn replayed(&self) -> String {
         let mut text = Vec::new();
@@ -120,17 +95,5 @@ fn a_released_folder_goes_on_under_the_newest_rules() {
         released.check_intact();
         let state = Folder::open(&released.data()).unwrap().latest().unwrap();
         assert_eq!(state.rules(), RULES_VERSION);
-    }
-}
-
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let target = to.join(entry.file_name());
-        match entry.file_type().unwrap().is_dir() {
-            true => copy(&entry.path(), &target),
-            false => drop(fs::copy(entry.path(), target).unwrap()),
-        }
     }
 }

@@ -13,7 +13,7 @@ use simulation::Simulation;
 use store::{Disk, Reader, Storage};
 
 /// Options for a node on a real disk, with all its files under `folder`.
-pub(crate) fn on_disk(folder: &Path, durability: Durability) -> NodeOptions {
+pub fn on_disk(folder: &Path, durability: Durability) -> NodeOptions {
     let shared_memory = folder.join("shm");
     std::fs::create_dir_all(&shared_memory).unwrap();
     NodeOptions {
@@ -23,7 +23,7 @@ pub(crate) fn on_disk(folder: &Path, durability: Durability) -> NodeOptions {
 }
 
 /// A node on a simulated disk.
-pub(crate) fn simulated(disk: Arc<dyn Storage>, durability: Durability) -> NodeOptions {
+pub fn simulated(disk: Arc<dyn Storage>, durability: Durability) -> NodeOptions {
     NodeOptions { is_simulated: true, ..options(Path::new("/node"), disk, durability) }
 }
 
@@ -49,7 +49,7 @@ fn options(data: &Path, storage: Arc<dyn Storage>, durability: Durability) -> No
 }
 
 /// All stages on one thread that sleeps when it has nothing to do.
-pub(crate) fn fused() -> Threads {
+pub fn fused() -> Threads {
     Threads {
         is_fused: true,
         waiting: WaitStrategy::Park,
@@ -62,14 +62,14 @@ pub(crate) fn fused() -> Threads {
 }
 
 /// A producer of a node that does not run yet.
-pub(crate) fn attach(node: &mut Node, slot: u8) -> Slot {
+pub fn attach(node: &mut Node, slot: u8) -> Slot {
     let (slot, ring) = Slot::new(slot, 1 << 16, &node.readers(), Waker::default()).unwrap();
     node.ingest.attach(ring);
     slot
 }
 
 /// A market small enough to be set up many times.
-pub(crate) fn small(seed: u64, commands: u64) -> Simulation {
+pub fn small(seed: u64, commands: u64) -> Simulation {
     Simulation {
         seed,
         commands,
@@ -83,7 +83,7 @@ pub(crate) fn small(seed: u64, commands: u64) -> Simulation {
 
 /// Calls the callback for every event of a log up to `limit`, with the record and the hash before and after
 /// it.
-pub(crate) fn for_each_event(
+pub fn for_each_event(
     mut reader: Reader,
     limit: u64,
     mut callback: impl FnMut(&RecordView<'_>, u64, u64),

@@ -20,7 +20,7 @@ use rule_tests::{Model, golden};
 use simulation::Lockstep;
 use story::{SlotTracker, Step, Story, StoryParser, StoryRecorder};
 
-use crate::format::ReleasedFolder;
+use crate::released::ReleasedFolder;
 use crate::support::{on_disk, small};
 
 #[test]

@@ -1,6 +1,6 @@
 //! Determinism tests. The same seed must produce the same log, events and state in another process, with
 //! another allocator and on another day. This test binary has its own allocator.
-//! `tests/system/determinism.txt` holds what this command printed, with the system allocator, when the file
+//! `tests/core/determinism.txt` holds what this command printed, with the system allocator, when the file
 //! was last rewritten:
 //!
 //! ```text
@@ -25,7 +25,7 @@ use crate::support::{simulated, small};
 static ALLOCATOR: dlmalloc::GlobalDlmalloc = dlmalloc::GlobalDlmalloc;
 
 const CHILD: &str = "OUTCRY_DETERMINISM_CHILD";
-const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/system/determinism.txt");
+const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/determinism.txt");
 
 fn outcome(seed: u64) -> String {
     let options = simulated(SimDisk::new().shared(), Durability::Async);

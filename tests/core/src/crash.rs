@@ -9,27 +9,24 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::Child;
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::Duration;
 
-use cli_support::Signals;
 use node::Node;
 use node::offline::Folder;
 use protocol::event::CommandAnswered;
 use protocol::random::Random;
 use replication::{Durability, SystemClock};
-use simulation::{ResponseLine, run};
+use simulation::ResponseLine;
 use store::segment::LogKind;
 use test_support::{TIMEOUT, pause};
 
-use crate::support::{for_each_event, on_disk, small};
+use crate::child::{simulate_if_child, start_child};
+use crate::support::{for_each_event, on_disk};
 
-const FOLDER: &str = "OUTCRY_CRASH_FOLDER";
-const DURABILITY: &str = "OUTCRY_CRASH_DURABILITY";
-const SEED: &str = "OUTCRY_CRASH_SEED";
-const RATE: &str = "OUTCRY_CRASH_RATE";
+const CHILD_TEST: &str = "crash::simulate_until_killed";
 const RUNS: &str = "OUTCRY_CRASH_RUNS";
 
 /// The number of kills in the test suite. `cargo xtask crash` sets more.
@@ -41,54 +38,10 @@ const UPTIME_MS_MAX: u64 = 300;
 /// Slow enough that the log still replays quickly after many kills.
 const COMMANDS_PER_SECOND: u64 = 30_000;
 
-/// Does nothing except in the child process, where it simulates until it is killed.
+/// Does nothing except in the child process.
 #[test]
 fn simulate_until_killed() {
-    let Some(folder) = std::env::var_os(FOLDER) else { return };
-    let durability = durability_of(&std::env::var(DURABILITY).unwrap());
-    let seed: u64 = std::env::var(SEED).unwrap().parse().unwrap();
-    let rate = std::env::var(RATE).unwrap().parse().unwrap();
-    let simulation = simulation::Simulation { rate, ..small(seed, u64::MAX) };
-    let signals = Signals::default();
-    let snapshot = signals.snapshot.clone();
-    let mut random = Random::new(seed);
-    thread::spawn(move || {
-        loop {
-            pause(Duration::from_millis(20 + random.below(200)));
-            snapshot.store(true, std::sync::atomic::Ordering::Release);
-        }
-    });
-    let threads = node::Threads {
-        is_fused: seed.is_multiple_of(2),
-        waiting: node::WaitStrategy::Park,
-        cores: Vec::new(),
-        strict_pinning: false,
-        on_published: None,
-        on_snapshot: None,
-        times: None,
-    };
-    let responses = Box::new(std::io::stdout());
-    let options = on_disk(Path::new(&folder), durability);
-    run(&simulation, &options, &threads, &signals, Some(responses)).unwrap();
-}
-
-fn durability_of(name: &str) -> Durability {
-    let all = [Durability::Memory, Durability::Async, Durability::Sync];
-    all.into_iter().find(|durability| durability.as_str() == name).unwrap()
-}
-
-/// `rate` is in commands per second.
-pub(crate) fn start_child(folder: &Path, durability: Durability, seed: u64, rate: u64) -> Child {
-    Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "crash::simulate_until_killed", "--nocapture", "--test-threads=1"])
-        .env(FOLDER, folder)
-        .env(DURABILITY, durability.as_str())
-        .env(SEED, seed.to_string())
-        .env(RATE, rate.to_string())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap()
+    simulate_if_child();
 }
 
 /// Writes each response to the file, then sends it on the channel. Ends when the pipe closes.
@@ -119,7 +72,7 @@ fn run_and_kill(
     responses_min: usize,
     uptime: Duration,
 ) -> Vec<ResponseLine> {
-    let mut child = start_child(folder, durability, seed, COMMANDS_PER_SECOND);
+    let mut child = start_child(CHILD_TEST, folder, durability, seed, COMMANDS_PER_SECOND);
     let file = File::create(folder.join(format!("answers-{seed}"))).unwrap();
     let responses = record(&mut child, file);
     let next = || responses.recv_timeout(TIMEOUT).ok();
