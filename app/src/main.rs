@@ -5,20 +5,22 @@ use std::io::{BufWriter, Write, stdout};
 use std::process::ExitCode;
 
 use anyhow::Result;
+use clap::CommandFactory;
 use cli_support::escape::{EscapingWriter, escaped};
 use inspect::explain::{self, ExplainOptions};
 use inspect::state::StateFilter;
 use inspect::{diff, state, verify};
-use outcry::arguments::{Bench, Capture, Cluster, ClusterCommand, Drill, Run};
+use isolation::exec::NOT_ISOLATED;
+use isolation::image::{self, run_container};
+use outcry::arguments::{Bench, Capture, Cluster, ClusterCommand, Drill, Run, RunContainer};
 use outcry::cli::{Cli, Command};
-use outcry::exec::NOT_ISOLATED;
 use outcry::feed::{self, Feed};
 use outcry::repair_clock::repair_clock;
 use outcry::signals::{self, signals};
 use outcry::which_exchange::Purpose;
 use outcry::{
-    admin, backtest, bench_colo, bench_follower, bundle, cluster, commands, copies, doctor, image,
-    load, logging, markets, repair, replay, report, report_query, serve, steer, top,
+    admin, backtest, bench_colo, bench_follower, bundle, cluster, commands, copies, doctor, load,
+    logging, markets, repair, replay, report, report_query, serve, steer, top,
 };
 use tracing::warn;
 
@@ -96,7 +98,7 @@ fn run_in_place(command: Command) -> Result<u8> {
             Command::Backtest(args) if args.comparison.is_wanted() => image::Runs::OfComparison,
             _ => image::Runs::One,
         };
-        let ran = image::run(container, name, runs, &signals.stop);
+        let ran = image::run(&Cli::command(), container, name, runs, &signals.stop);
         return match command {
             Command::Exec(_) => Ok(ran.unwrap_or_else(|error| fail(NOT_ISOLATED, &error))),
             // The engine uses these codes if it cannot start the container.
@@ -167,7 +169,15 @@ fn run(command: Command) -> Result<u8> {
             return Ok(outcry::exec::exec(&args, out)
                 .map_or_else(|(code, error)| fail(code, &error), |()| 0));
         }
-        Command::RunContainer(command) => return image::run_container::run(command),
+        Command::RunContainer(RunContainer::Open { number }) => {
+            run_container::open(number).map(|()| true)?
+        }
+        Command::RunContainer(RunContainer::Serve { number }) => {
+            run_container::serve(number).map(|()| true)?
+        }
+        Command::RunContainer(RunContainer::Exec { number, command }) => {
+            return run_container::exec(number, command);
+        }
         Command::Backtest(args) => return backtest::backtest(&args, &signals()?, out),
         Command::Certify(mut args) => {
             outcry::generated::add_traded_symbol(&mut args);

@@ -13,10 +13,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use backtest::comparison::{Comparison, RunResult, Runs};
-use backtest::progress::{RunsBar, notice};
+use backtest::progress::RunsBar;
 use backtest::{Outcome, Problem};
 use bot_runner::changed_files::ChangedFiles;
 use bot_runner::isolation::Isolation;
+use bot_runner::notice;
 use bot_runner::process::Environment;
 use bot_runner::run_container::RunContainer;
 use cli_support::text::command_line;
@@ -76,7 +77,7 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
     convert_recording(options, &folder.path().join(RECORDING))?;
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let reason_for_one_job = options.isolation.reason_for_one_job();
-    reason_for_one_job.into_iter().for_each(backtest::progress::notice);
+    reason_for_one_job.into_iter().for_each(notice);
     let jobs = if options.listen.is_some() || reason_for_one_job.is_some() {
         1
     } else {

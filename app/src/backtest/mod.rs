@@ -16,12 +16,12 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
-use backtest::progress::notice;
+use backtest::plan::{PaceFlags, Plan};
 use backtest::{Mode, Outcome, Problem, html, write_json};
+use bot_runner::notice;
 use cli_support::Signals;
 use cli_support::report_file::check_writable;
 
-use backtest::plan::{PaceFlags, Plan};
 pub use options::Backtest;
 use options::is_standard_output;
 

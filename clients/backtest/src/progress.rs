@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 
 use cli_support::progress::bar;
 use cli_support::progress_line::{ProgressLine, write_above};
-use cli_support::text::one_line;
 use pnl::text::time;
 use protocol::Stamp;
 
@@ -66,11 +65,6 @@ impl RunsBar {
             ));
         }
     }
-}
-
-/// Prints a line above the bar.
-pub fn notice(text: &str) {
-    write_above(format!("outcry: {}\n", one_line(text, 1_000)).as_bytes());
 }
 
 /// Prints the bot's lines above the bar, until the pipe closes.

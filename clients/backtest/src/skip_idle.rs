@@ -9,11 +9,9 @@ use std::sync::{Arc, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use crate::Problem;
-use crate::connection_ages::ConnectionAges;
-use crate::progress::notice;
 use anyhow::{Context, Result};
 use bot_runner::clock_control::{ClockControl, Uncontrolled};
+use bot_runner::notice;
 use bot_runner::process::{BotProcess, Environment};
 use gateway_core::Gateway;
 use gateway_core::wire::pacing::Pacing;
@@ -24,6 +22,9 @@ use platform::process_tree::ProcessTree;
 use platform::thread_names;
 use platform::virtual_clock::VirtualClock;
 use protocol::{MILLISECOND_NS, Stamp};
+
+use crate::Problem;
+use crate::connection_ages::ConnectionAges;
 
 /// How long the clock may stand before a bot counts as one that cannot be controlled.
 const VERDICT_TIME: Duration = Duration::from_secs(3);

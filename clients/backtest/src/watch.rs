@@ -3,13 +3,13 @@
 use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
-use crate::progress::notice;
-use crate::requests::RequestWatch;
-use crate::{Mode, Problem, span_text};
+use bot_runner::notice;
 use marketdata::mirror::ClockState;
 use protocol::Stamp;
 
 use crate::plan::{Pace, Plan};
+use crate::requests::RequestWatch;
+use crate::{Mode, Problem, span_text};
 
 /// A bot that has not moved the clock this long after its first request is taken as unmodified.
 const UNDECIDED_MAX: Duration = Duration::from_secs(5);

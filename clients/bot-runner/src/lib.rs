@@ -7,8 +7,11 @@ pub mod clock_control;
 pub mod generated;
 pub mod image;
 pub mod isolation;
+mod notice;
 pub mod problems;
 pub mod process;
 pub mod run_container;
 pub mod start_advice;
 mod supervisors;
+
+pub use notice::notice;

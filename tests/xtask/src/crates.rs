@@ -75,6 +75,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("tools/workload", "workload", "protocol cli-support engine load").system_tests("ops"),
     row("tools/simulation", "simulation", ANY_ABOVE).system_tests("determinism crash"),
     row("clients/bot-runner", "bot-runner", "protocol platform cli-support sdk").system_tests("serve::backtest").suites("unmodified_bots certify"),
+    row("clients/isolation", "isolation", "platform cli-support tls sdk bot-runner").system_tests("serve::backtest").suites("unmodified_bots certify"),
     row("clients/certify", "certify", "protocol platform cli-support methods fix sbe sdk html-page bot-runner").system_tests("manual").suites("certify"),
     row("clients/backtest", "backtest", "protocol platform cli-support marketdata feed mirror recordings gateway-core pnl html-page bot-runner").system_tests("serve::backtest").suites("backtest"),
     row("tools/drill", "drill", ANY_ABOVE).system_tests("serve::nodes serve::own_cluster").suites("drills"),

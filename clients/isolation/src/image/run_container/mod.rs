@@ -15,15 +15,5 @@ pub(super) mod host;
 mod messages;
 mod server;
 
-use anyhow::Result;
-
-use crate::arguments::RunContainer;
-
-/// Returns the exit code.
-pub fn run(command: RunContainer) -> Result<u8> {
-    match command {
-        RunContainer::Open { number } => client::open(number).map(|()| 0),
-        RunContainer::Serve { number } => server::serve(number).map(|()| 0),
-        RunContainer::Exec { number, command } => client::exec(number, command),
-    }
-}
+pub use client::{exec, open};
+pub use server::serve;

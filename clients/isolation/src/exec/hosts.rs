@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
-use backtest::progress::notice;
+use bot_runner::notice;
 use bot_runner::problems::Problem;
 use tokio::net::UdpSocket;
 
@@ -165,7 +165,7 @@ mod tests {
 
     #[test]
     fn the_compose_file_has_all_names_but_those_of_fix() {
-        let file = include_str!("../../../packages/deploy/compose-bot.yml");
+        let file = include_str!("../../../../packages/deploy/compose-bot.yml");
         let words = BTreeSet::from_iter(file.split([' ', ',']));
         for (name, address) in Hosts::with(&[]).0 {
             assert_eq!(words.contains(name.as_str()), address != FIX_ADDRESS, "{name}");

@@ -14,20 +14,21 @@ pub(crate) mod relay;
 mod target;
 
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{SocketAddr, SocketAddrV4, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use backtest::progress::notice;
-use bot_runner::isolation::{IN_CONTAINER, blocked_hosts_in, reject_launcher};
-use bot_runner::problems;
+use bot_runner::account::KeyKind;
+use bot_runner::isolation::{BotAccess, IN_CONTAINER, blocked_hosts_in, reject_launcher};
+use bot_runner::{notice, problems};
 use platform::neighbors::{self, Neighbor};
 use platform::{detach, linux};
 use rustix::process::{Pid, Signal, kill_process};
@@ -37,8 +38,7 @@ pub(crate) use self::container::share_files_of_run;
 use self::hosts::{DNS_ADDRESS, Hosts};
 use self::relay::Relay;
 pub(crate) use self::target::exported_addresses;
-use self::target::{Target, Variables};
-use crate::arguments::Exec;
+pub use self::target::{Target, Variables};
 use crate::trust_files;
 
 /// The exit codes of a command that was not started, as `env` has them.
@@ -63,24 +63,35 @@ enum Members {
     Variable(String),
 }
 
-/// Returns only for `--check`, or if the command was not started.
-pub fn exec(options: &Exec, out: &mut dyn Write) -> Result<(), (u8, anyhow::Error)> {
-    let alternative =
-        "change its URLs (see `outcry docs start/clients`), or run its container with --image";
-    platform::require_linux("isolating a bot", alternative)
-        .map_err(|it| (NOT_ISOLATED, it.into()))?;
-    if options.check {
-        return check(out).map_err(|it| (NOT_ISOLATED, it));
-    }
-    let mut command = isolate(options).map_err(|it| (NOT_ISOLATED, it))?;
+/// A command to isolate.
+pub struct Bot<'a> {
+    pub command: &'a [OsString],
+    pub access: &'a BotAccess,
+    pub key: KeyKind,
+    /// The file for blocked host names, if another process reports the bot's problems.
+    pub blocked_hosts: Option<&'a Path>,
+}
+
+/// Replaces this process with the bot. If that fails, it returns the exit status and the reason.
+///
+/// `open_target` runs in the relay's process, and gets a temporary folder.
+pub fn run(
+    bot: &Bot<'_>,
+    open_target: impl FnOnce(&Path) -> Result<Target>,
+) -> (u8, anyhow::Error) {
+    let mut command = match isolate(bot, open_target) {
+        Ok(command) => command,
+        Err(error) => return (NOT_ISOLATED, error),
+    };
     let error = command.exec();
     let code = if error.kind() == io::ErrorKind::NotFound { NOT_FOUND } else { NOT_EXECUTABLE };
     let program = command.get_program().display();
-    let advice = bot_runner::start_advice::of(&options.command);
-    Err((code, anyhow!("cannot start {program}: {error}; {advice}")))
+    let advice = bot_runner::start_advice::of(bot.command);
+    (code, anyhow!("cannot start {program}: {error}; {advice}"))
 }
 
-fn check(out: &mut dyn Write) -> Result<()> {
+/// Fails if no bot can be isolated here.
+pub fn check(out: &mut dyn Write) -> Result<()> {
     if !container::is_the_isolation() {
         return enter_namespaces();
     }
@@ -111,22 +122,21 @@ fn not_isolated(error: io::Error) -> anyhow::Error {
     )
 }
 
-fn isolate(options: &Exec) -> Result<Command> {
-    options.account.check()?;
+fn isolate(bot: &Bot<'_>, open_target: impl FnOnce(&Path) -> Result<Target>) -> Result<Command> {
     let exit = linux::exit_descriptor(std::process::id()).map_err(not_isolated)?;
     let is_in_container = container::is_the_isolation();
     // A daemon in such a container has no network either.
     if !is_in_container {
-        reject_launcher(&options.command)?;
+        reject_launcher(bot.command)?;
     }
     let (relay_exit, while_relay_runs) = io::pipe()?;
     let mut channel = detach::run_detached(move |channel| {
-        if let Err(error) = stay_outside(options, is_in_container, &channel, exit) {
+        if let Err(error) = stay_outside(bot, open_target, is_in_container, &channel, exit) {
             let _ = send(&channel, Err(format!("{error:#}")));
         }
         drop(while_relay_runs);
     })?;
-    let published = options.access.publish.iter().copied();
+    let published = bot.access.publish.iter().copied();
     let published = published.filter(|port| !is_in_container || port.outer != port.inner);
     let published = publish::Listeners::open(published)?;
     let daemon_sockets = daemons::find_sockets();
@@ -137,22 +147,22 @@ fn isolate(options: &Exec) -> Result<Command> {
     };
     let dns_socket = bind_dns(dns_address)?;
     writeln!(channel, "{}", neighbors::own_network_namespace()?)?;
-    let (program, arguments) = options.command.split_first().context("no command")?;
+    let (program, arguments) = bot.command.split_first().context("no command")?;
     let mut bundles =
         if is_in_container { BTreeSet::new() } else { files::certifi_bundles(program) };
-    bundles.extend(options.access.ca_bundle.iter().cloned());
+    bundles.extend(bot.access.ca_bundle.iter().cloned());
     let line = BufReader::new(&channel).lines().next().context("the relay has failed")??;
     let (folder, variables, addresses) =
         serde_json::from_str::<Result<Setup, String>>(&line)?.map_err(|it| anyhow!(it))?;
     let mut command = Command::new(program);
     command.args(arguments).envs(variables);
-    if let Some(bot_folder) = &options.access.bot_folder {
+    if let Some(bot_folder) = &bot.access.bot_folder {
         command.current_dir(bot_folder).env("PWD", bot_folder);
     }
     if is_in_container {
         container::trust(&folder, &bundles, &mut command)?;
         // Only `certify` and `backtest` name this file.
-        if options.blocked_hosts.is_some() {
+        if bot.blocked_hosts.is_some() {
             share_files_of_run()?;
         }
     } else {
@@ -180,7 +190,8 @@ fn isolate(options: &Exec) -> Result<Command> {
 
 /// The work of the detached copy. It ends with the last process in the namespaces.
 fn stay_outside(
-    options: &Exec,
+    bot: &Bot<'_>,
+    open_target: impl FnOnce(&Path) -> Result<Target>,
     is_in_container: bool,
     channel: &UnixStream,
     exit: OwnedFd,
@@ -190,10 +201,10 @@ fn stay_outside(
     // The name marks the bot's processes. On simulated time, its random part can be the same in another container.
     let folder = platform::temporary::folder(&format!("outcry-exec-{}-", std::process::id()));
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
-    let target = Target::open(options, folder.path())?;
-    let hosts = Hosts::with(&options.access.extra_host);
+    let target = open_target(folder.path())?;
+    let hosts = Hosts::with(&bot.access.extra_host);
     let identity = files::write(folder.path(), &target, &hosts)?;
-    let mut relay = Relay::new(&target, &options.access.forward, identity)?;
+    let mut relay = Relay::new(&target, &bot.access.forward, identity)?;
     let members = if is_in_container {
         relay.keep_only_binance_ports();
         let ca_file = files::trust_folder(folder.path()).join(trust_files::CA);
@@ -202,22 +213,22 @@ fn stay_outside(
         Members::Namespace(namespace)
     };
     let own_record = folder.path().join("blocked-hosts");
-    let record = options.blocked_hosts.as_ref().unwrap_or(&own_record);
+    let record = bot.blocked_hosts.unwrap_or(&own_record);
     let record = File::options().create(true).append(true).open(record)?;
-    let lists_problems = options.blocked_hosts.is_none();
+    let lists_problems = bot.blocked_hosts.is_none();
     let earlier_problems = if lists_problems { target.problems() } else { Vec::new() };
     send(
         channel,
         Ok((
             folder.path().to_owned(),
-            target.variables_for(&options.access, options.key)?,
+            target.variables_for(bot.access, bot.key)?,
             relay.addresses(),
         )),
     )?;
     let dns_socket = UdpSocket::from(detach::receive_descriptor(channel).context("no sockets")?);
     dns_socket.set_nonblocking(true)?;
     let listeners = Vec::from_iter(std::iter::from_fn(|| detach::receive_descriptor(channel)));
-    gateway::server::runtime()?.block_on(async {
+    relay::runtime()?.block_on(async {
         tokio::spawn(hosts.serve_dns(tokio::net::UdpSocket::from_std(dns_socket)?, record));
         relay.spawn(listeners)?;
         pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?;

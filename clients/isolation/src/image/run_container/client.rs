@@ -23,13 +23,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The engine sets these for each container and its user.
 const OWN_VARIABLES: [&str; 2] = ["HOME", "HOSTNAME"];
 
-pub(super) fn open(number: u32) -> Result<()> {
+pub fn open(number: u32) -> Result<()> {
     exec::share_files_of_run()?;
     let channel = request_container(number)?;
     let addresses = Addresses::from_iter(exec::exported_addresses());
     send(&channel, &addresses)?;
     let server: u32 = receive(&channel)?;
-    gateway::server::runtime()?.block_on(async {
+    relay::runtime()?.block_on(async {
         for address in addresses {
             let listener = receive_descriptor(&channel).context("the container has ended")?;
             let carry =
@@ -59,7 +59,7 @@ fn request_container(number: u32) -> Result<UnixStream> {
     }
 }
 
-pub(super) fn exec(number: u32, command: Vec<OsString>) -> Result<u8> {
+pub fn exec(number: u32, command: Vec<OsString>) -> Result<u8> {
     let channel = UnixStream::connect(socket_path(TEMPORARY_FOLDER, number));
     // The simulated clock stands while a process waits on a descriptor that it has connected, but not on a copy.
     let channel = channel.context("the container of this run has ended")?.try_clone()?;

@@ -17,8 +17,8 @@ use std::sync::atomic::AtomicBool;
 use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
-use backtest::progress::notice;
 use bot_runner::image::{ImageFlags, MOUNTED_PROGRAM};
+use bot_runner::notice;
 use cli_support::text::{command_line, shell_word};
 
 use self::arguments::Arguments;
@@ -36,10 +36,16 @@ pub enum Runs {
     OfCertify,
 }
 
-/// Returns the exit code of the command in the container.
-pub fn run(flags: &ImageFlags, name: &str, runs: Runs, stop: &AtomicBool) -> Result<u8> {
+/// Returns the exit code of the command in the container. `cli` defines this program's command line.
+pub fn run(
+    cli: &clap::Command,
+    flags: &ImageFlags,
+    name: &str,
+    runs: Runs,
+    stop: &AtomicBool,
+) -> Result<u8> {
     let mut results = Results::new()?;
-    let mut arguments = Arguments::of_this_process(&mut results)?;
+    let mut arguments = Arguments::of_this_process(cli, &mut results)?;
     let engine = Engine::find(flags.engine.as_deref())?;
     let image = engine.inspect(name)?;
     let program = program::mounts(

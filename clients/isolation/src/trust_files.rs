@@ -38,7 +38,7 @@ def contents() -> str:
 );
 
 /// Writes the files for these certificates. They hold no secret, and a client may be of another user.
-pub(crate) fn write(folder: &Path, pem: &str) -> Result<()> {
+pub fn write(folder: &Path, pem: &str) -> Result<()> {
     let write = |name: &str, content: &[u8]| {
         fs::write(folder.join(name), content)?;
         fs::set_permissions(folder.join(name), fs::Permissions::from_mode(0o644))

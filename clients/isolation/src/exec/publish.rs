@@ -48,7 +48,7 @@ impl Listeners {
     fn run(self, relay_exit: PipeReader) -> io::Result<()> {
         // Whoever reads the command's output waits until every copy of it is closed.
         rustix::stdio::dup2_stderr(File::options().write(true).open("/dev/null")?)?;
-        gateway::server::runtime()?.block_on(async {
+        relay::runtime()?.block_on(async {
             for (listener, port) in self.0 {
                 let bot: [SocketAddr; 2] =
                     [(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()];

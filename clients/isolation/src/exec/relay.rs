@@ -15,6 +15,7 @@ use tokio::io::{
     AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, copy_bidirectional_with_sizes,
 };
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::runtime::{Builder, Runtime};
 
 use super::hosts::FIX_ADDRESS;
 use super::target::Target;
@@ -110,6 +111,11 @@ impl Relay {
     }
 }
 
+pub(crate) fn runtime() -> io::Result<Runtime> {
+    // Sockets are polled after this many tasks, as in the gateway.
+    Builder::new_current_thread().event_interval(8).enable_all().build()
+}
+
 pub(crate) async fn accept<F>(listener: TcpListener, serve: impl Fn(TcpStream) -> F)
 where
     F: Future<Output = io::Result<()>> + Send + 'static,
@@ -139,7 +145,7 @@ fn explain_distrust(error: &io::Error) {
     {
         let text =
             "the bot does not trust the certificate: name its file of trusted CAs with --ca-bundle";
-        ONCE.call_once(|| backtest::progress::notice(text));
+        ONCE.call_once(|| bot_runner::notice(text));
     }
 }
 

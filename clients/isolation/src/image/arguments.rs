@@ -7,10 +7,9 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use bot_runner::image::ImageFlags;
 use clap::parser::ValueSource;
-use clap::{Arg, ArgMatches, Args, CommandFactory};
+use clap::{Arg, ArgMatches, Args};
 
 use super::results::Results;
-use crate::cli::Cli;
 
 /// The arguments that name a file or a folder to write.
 const OUTPUTS: [&str; 4] = ["report", "json", "csv", "data"];
@@ -30,8 +29,7 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    pub(super) fn of_this_process(results: &mut Results) -> Result<Arguments> {
-        let cli = Cli::command();
+    pub(super) fn of_this_process(cli: &clap::Command, results: &mut Results) -> Result<Arguments> {
         let matches = cli.clone().try_get_matches()?;
         let (name, matches) = matches.subcommand().context("no command")?;
         let definition = cli.find_subcommand(name).context("an unknown command")?;
