@@ -14,12 +14,12 @@ use colo::{Session, Update};
 use drill::Venue;
 use load::probe::{self, ProbeOptions};
 use load::{Latencies, Percentiles, PercentilesHeading};
+use markets::demo::QUIET_SYMBOL;
 use protocol::command::OrderRequest;
 use protocol::{OrderId, Quantity, SCALE, Side};
 use sdk::{Process, this_program};
 
 use crate::arguments;
-use crate::generated::symbols::QUIET_SYMBOL;
 
 /// Orders in flight in the throughput test. The demo allows 200 open orders per account.
 const IN_FLIGHT: u64 = 190;

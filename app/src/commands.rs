@@ -5,6 +5,8 @@ use std::path::Path;
 use std::thread::available_parallelism;
 
 use anyhow::{Context, Result, bail, ensure};
+use bot_runner::generated::is_generated;
+use certify::Certify;
 use cli_support::Signals;
 use cli_support::escape::escaped;
 use config::import::{import, write_tables};
@@ -12,6 +14,7 @@ use config::local::ClusterSettings;
 use config::{Changes, Config, Fused, Local, plan};
 use engine::Engine;
 use gateway_core::exchange_info;
+use marketdata::names::Pair;
 use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
@@ -253,6 +256,20 @@ fn chosen_core(local: &Local) -> Vec<usize> {
     let skipped = usize::from(local.cluster.node.saturating_sub(1));
     let allowed = platform::process::allowed_cores();
     Vec::from_iter(allowed.into_iter().rev().cycle().nth(skipped))
+}
+
+/// Lets the exchange of `certify` have the symbol that the bot trades. A recording brings its own.
+pub fn add_traded_symbol(options: &mut Certify) {
+    let traded = options.symbol.as_deref().and_then(|symbol| Pair::parse(symbol).ok());
+    let has_files = !options.market.is_empty() && !is_generated(&options.market);
+    if let Some(mut pair) = traded.filter(|_| !has_files) {
+        pair.is_contract = options.futures;
+        let suffix = if pair.is_contract { ".P" } else { "" };
+        let named = format!("{}/{}{suffix}", pair.base, pair.quote);
+        if !options.symbols.contains(&named) {
+            options.symbols.push(named);
+        }
+    }
 }
 
 #[cfg(test)]

@@ -36,6 +36,7 @@ const OWN_CRATES: &[&str] = &[
     "gateway_fix",
     "inspect",
     "itch",
+    "markets",
     "mirror",
     "node",
     "outcry",

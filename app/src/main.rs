@@ -180,7 +180,7 @@ fn run(command: Command) -> Result<u8> {
         }
         Command::Backtest(args) => return backtest::backtest(&args, &signals()?, out),
         Command::Certify(mut args) => {
-            outcry::generated::add_traded_symbol(&mut args);
+            commands::add_traded_symbol(&mut args);
             let status = certify::certify(&args, &signals()?, out)?;
             return Ok(out.flush().map(|()| status as u8)?);
         }

@@ -12,9 +12,10 @@ use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;
 use gateway_faults::parse_latency;
+use markets::time;
 use protocol::Stamp;
 
-use crate::markets::{Markets, time};
+use crate::markets::Markets;
 
 #[derive(Debug, Clone, Args)]
 #[command(mut_args(adapt_flag_of_serve))]

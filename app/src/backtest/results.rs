@@ -6,6 +6,7 @@ use anyhow::{Context, Result};
 use bus::EventReader;
 use feed::update::{Detail, Listing};
 use gateway_core::price_source;
+use markets::demo_account::ACCOUNT;
 use pnl::text::rounded;
 use pnl::{Layout, Ratio, Summary, WholeAccount, WholeTracker};
 use protocol::futures::LiquidationBegan;
@@ -13,7 +14,6 @@ use protocol::mirror::ClockAction;
 use protocol::{AccountId, Event, InstrumentDefinition, MILLISECOND_NS, Stamp};
 
 use super::venue::Recorded;
-use crate::demo_account::ACCOUNT;
 use crate::serve::embedded::Handles;
 use crate::serve::performance::rejected_orders;
 

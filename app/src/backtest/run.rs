@@ -8,10 +8,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use backtest::plan::{Pace, Plan};
 use backtest::progress::ProgressBar;
-use backtest::{DataKind, Outcome, Problem, span_text};
+use backtest::review::{Played, Review, review};
+use backtest::watch::{Ending, Observation, Watch, announce};
+use backtest::{DataKind, Outcome, Problem, clock, span_text};
 use cli_support::text::command_line;
 use feed::update::{Detail, Listing};
+use markets::demo_account::ACCOUNT;
 use mirror::MirrorStatus;
 use protocol::{Amount, InstrumentDefinition, MILLISECOND_NS, Stamp};
 
@@ -20,12 +24,7 @@ use super::options::Backtest;
 use super::results::{Finished, Results};
 use super::venue;
 use super::venue::Recorded;
-use crate::demo_account::ACCOUNT;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
-use backtest::clock;
-use backtest::plan::{Pace, Plan};
-use backtest::review::{Played, Review, review};
-use backtest::watch::{Ending, Observation, Watch, announce};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 

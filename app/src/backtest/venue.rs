@@ -6,9 +6,12 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
+use backtest::plan::{Pace, Plan};
 use bot_runner::account::AccountFlags;
 use config::{Config, Deposit, Source, Venue};
 use feed::update::Detail;
+use markets::contracts::MirroredContract;
+use markets::demo_account::{ACCOUNT, add_unlisted};
 use pnl::default_quote;
 use pnl::text::exact;
 use protocol::command::{AccountName, TransferId};
@@ -18,12 +21,9 @@ use protocol::{Amount, InstrumentDefinition, SCALE};
 
 use super::options::Backtest;
 use crate::arguments;
-use crate::demo_account::{ACCOUNT, add_unlisted};
 use crate::markets::Markets;
-use crate::markets::contracts::MirroredContract;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
 use crate::serve::serve_embedded;
-use backtest::plan::{Pace, Plan};
 
 /// An account whose keys the bot does not get.
 const UNUSED_ACCOUNT: &str = "demo-maker";

@@ -16,11 +16,12 @@ use gateway_fix::Role;
 use generator::PricePath;
 use load::LoadSymbol;
 use load::fix_client::FixAddress;
+use markets::demo::DemoMarket;
+use markets::price_models::first_model;
 use node::{NodeFile, runtime_folder};
 use protocol::{Price, Quantity, Stamp};
-use sdk::Credentials;
 use sdk::cluster::copy_secret;
-use sdk::{ReservedPort, Signal};
+use sdk::{Credentials, ReservedPort, Signal};
 use toml::Table;
 
 use super::feed_ports::FeedPorts;
@@ -30,8 +31,6 @@ use super::node::Node;
 use super::nodes::Nodes;
 use super::standby_ports::StandbyPorts;
 use super::venue::Venue;
-use crate::generated::plan::first_model;
-use crate::generated::symbols::DemoMarket;
 use crate::serve::bots::Bots;
 
 struct LocalSite {

@@ -25,12 +25,12 @@ use cli_support::Signals;
 use cli_support::text::shell_word;
 use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
+use markets::demo::{DemoMarket, parse_pairs};
 use sdk::{ReservedPort, Rest, Signal};
 use toml::Table;
 use tracing::{info, warn};
 
 use crate::arguments;
-use crate::generated::symbols::{DemoMarket, parse_pairs};
 use crate::logging::banner;
 use crate::serve::bots::Bots;
 use crate::serve::{demo, web_ui};

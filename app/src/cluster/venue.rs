@@ -7,12 +7,12 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use config::contract::DEMO_WALLET;
 use config::{Config, Instrument};
+use markets::demo::{DemoMarket, VENUE};
+use markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS, generated_funds};
 use protocol::Amount;
 use sdk::Credentials;
 use toml::{Table, Value};
 
-use crate::generated::symbols::{DemoMarket, VENUE};
-use crate::markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS, generated_funds};
 use crate::serve::demo;
 use crate::serve::demo_tls::{self, Ed25519Key};
 

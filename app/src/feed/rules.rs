@@ -8,11 +8,10 @@ use cli_support::escaped::Escaped;
 use feed::description::Description;
 use feed::shell::{FeedOptions, watch_descriptions};
 use feed::update::Listing;
+use markets::instruments;
 use mirror::{MirrorStatus, VenueRules};
 use protocol::instrument::InstrumentDefinition;
 use tracing::{info, warn};
-
-use crate::markets::instruments;
 
 /// A mirrored symbol, and what its venue last said about it.
 pub(crate) struct WatchedSymbol {

@@ -1,16 +1,9 @@
 //! Command-line arguments for other markets: `outcry market …`, and the markets that `serve` mirrors or
 //! plays.
 
-pub(crate) mod contracts;
 mod fetch;
-pub(crate) mod generated;
-pub(crate) mod instruments;
 mod options;
-mod progress_bar;
-pub(crate) mod replay;
-mod schedule;
-pub(crate) mod synthetic;
-pub(crate) mod time;
+mod synthetic;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -19,7 +12,13 @@ use anyhow::Result;
 use bot_runner::generated::{PriceFlags, is_generated};
 use clap::{ArgGroup, Args, Subcommand};
 use cli_support::open::path_parser;
+use config::Config;
 use marketdata::mirror::Speed;
+use marketdata::names::Pair;
+use markets::demo::{DemoMarket, parse_pairs};
+use markets::generated_recording::{self, GeneratedRecording, SYMBOL_DEFAULT};
+use markets::schedule::Playback;
+use markets::{contracts, time};
 use protocol::Stamp;
 use protocol::synthetic::BookShape;
 
@@ -91,6 +90,28 @@ impl Markets {
 
     pub(crate) fn recording_options(&self, seed: u64, shape: BookShape) -> recordings::Options {
         recordings::Options { seed, shape, is_futures: self.futures, ..self.read.to_options() }
+    }
+
+    pub(crate) fn playback(&self) -> Playback {
+        // Generated prices begin at `--from`.
+        let from = self.from.filter(|_| !self.is_generated());
+        Playback { from, to: self.to, now: self.now, loops: self.loops, speed: self.speed }
+    }
+
+    pub(crate) fn generate(
+        &self,
+        seed: u64,
+        shape: BookShape,
+        config: &Config,
+    ) -> Result<GeneratedRecording> {
+        let span = generated_recording::span(self.from, self.to)?;
+        let mut named = parse_pairs(&self.read.symbols)?;
+        if named.is_empty() {
+            named.extend(Pair::parse(SYMBOL_DEFAULT));
+        }
+        named.iter_mut().for_each(|pair| pair.is_contract |= self.futures);
+        let market = DemoMarket { named, prices: self.prices, seed, ..DemoMarket::default() };
+        generated_recording::open(&market, span, self.funding_rate, shape, config)
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use bots::{BotOptions, BotSymbol, FairPrices, IsWatched, Rates};
 use config::{Config, Instrument};
+use markets::demo::QUIET_SYMBOL;
 use protocol::{Quantity, SCALE};
 use tokio::sync::watch;
 use tracing::warn;
@@ -15,7 +16,6 @@ use tracing::warn;
 use super::demo;
 use super::sources::is_mirrored;
 use super::threads::{joined, runtime, spawn};
-use crate::generated::symbols::QUIET_SYMBOL;
 
 /// Requests per second of each bot, which give about 200 book changes per second in total.
 const RATES: Rates = Rates { maker: 120, noise: 40, taker: 40 };

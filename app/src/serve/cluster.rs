@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use bus::{EventReader, Slot};
 use config::{Material, plan};
+use markets::price_models::{first_model, set_model};
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{ClusterView, Links, NodeFile, NodeHandle, NodeOptions, venue};
@@ -19,7 +20,6 @@ use tracing::{info, warn};
 use super::pending_changes::{applicable, set_deadline};
 use super::read_models::{self, ReadModels};
 use super::start::Startup;
-use crate::generated::plan::{first_model, set_model};
 
 /// A clean shutdown waits this long for another node to lead, or for an election timeout if that is longer.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);

@@ -4,19 +4,21 @@
 
 use std::fs;
 use std::io::Write;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use cli_support::atomic_file::write_atomically;
 use config::Config;
+use markets::demo::QUIET_SYMBOL;
 use node::seal::{Sealer, random_bytes, write_key};
 use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
 use protocol::{Bytes, Command, Envelope, KeyKind, Price};
-use sdk::Credentials;
+use sdk::{Credentials, Rest};
 
+use crate::contact::reachable;
 use crate::discovery::DEMO_ENV;
-use crate::generated::symbols::QUIET_SYMBOL;
 
 /// The default size limit of a demo's logs.
 pub(crate) const RETENTION_BYTES: u32 = 2 << 30;
@@ -194,4 +196,21 @@ pub(super) fn sync_rarely(config: &mut config::Config) {
     if !is_awaited && !config.is_given("log.async_interval_ms") {
         config.local.async_interval = ASYNC_INTERVAL;
     }
+}
+
+/// Sets the position mode as a client does, because the configuration has no such setting.
+pub(super) fn set_hedge_mode(address: SocketAddr, key: &Credentials) -> Result<()> {
+    const NO_CHANGE: i64 = -4059;
+    let rest = Rest::new(&reachable(address).to_string());
+    // A recorded market has its own time.
+    let time = rest.get("/fapi/v1/time")?.success()?["serverTime"].to_string();
+    let parameters = [("dualSidePosition", "true"), ("timestamp", time.as_str())];
+    let response = rest.signed(key, "POST", "/fapi/v1/positionSide/dual", &parameters)?;
+    let body = response.json()?;
+    ensure!(
+        response.status == 200 || body["code"] == NO_CHANGE,
+        "--hedge-mode: {}. Leave it out, or name a new folder with --data",
+        body["msg"].as_str().unwrap_or_default().trim_end_matches('.')
+    );
+    Ok(())
 }

@@ -13,6 +13,7 @@ use cli_support::Signals;
 use config::Deposit;
 use feed::update::Listing;
 use gateway_core::Gateway;
+use markets::contracts::MirroredContract;
 use mirror::MirrorStatus;
 use protocol::InstrumentDefinition;
 use protocol::synthetic::BookShape;
@@ -21,7 +22,6 @@ use sdk::Credentials;
 
 use super::demo_tls::Ed25519Key;
 use super::threads::{joined, spawn};
-use crate::markets::contracts::MirroredContract;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 

@@ -6,6 +6,7 @@ use std::path::Path;
 use config::generated::Generated;
 use generator::PricePath;
 use marketdata::Market;
+use markets::price_models::{ExistingModels, in_current_series};
 use node::offline::{Folder, UnconfirmedPolicy};
 use node::venue::VenueState;
 use protocol::price_model::PriceModel;
@@ -13,7 +14,6 @@ use protocol::{InstrumentDefinition, Stamp};
 
 use crate::feed::generated::{FOLLOWED_PRICES, api_of};
 use crate::feed::mirroring::source_of;
-use crate::generated::plan::{ExistingModels, in_current_series};
 
 #[derive(Clone)]
 pub(crate) struct GeneratedVenues {

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use anyhow::{Result, ensure};
 use config::plan::{Step, without_collisions};
 use config::{Changes, Venue, plan, plan_with_demo};
+use markets::price_models::{self, GeneratedBooks};
+use markets::{demo_account, instruments};
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::{Command, KeyKind};
@@ -15,9 +17,6 @@ use super::demo_tls::Ed25519Key;
 use super::sources::is_mirrored;
 use super::start::Startup;
 use super::{demo, source_change};
-use crate::demo_account;
-use crate::generated::plan::{self as generated, GeneratedBooks};
-use crate::markets::instruments;
 
 /// A standby lists this many differences between its file and the log.
 const DIFFERENCES_MAX: usize = 10;
@@ -88,7 +87,7 @@ impl Startup<'_> {
             |demo| demo_account::with_funds(&self.args.account, &config.venue, demo, state);
         let mut demo = self.demo.as_ref().map(with_funds).transpose()?;
         if let Some(demo) = &mut demo {
-            generated::remove_taken(&mut demo.venue, &self.demo_market, state);
+            price_models::remove_taken(&mut demo.venue, &self.demo_market, state);
             *demo = without_collisions(demo, &config.venue, state);
         }
         let plan = match &demo {
@@ -149,7 +148,7 @@ impl Startup<'_> {
         let sources = self.sources.as_ref();
         let recorded_from = sources.and_then(|sources| sources.recorded_from);
         let mirrored = sources.map_or(&[][..], |sources| &sources.instruments);
-        let planner = generated::Planner {
+        let planner = price_models::Planner {
             state,
             configured,
             demo: demo.map(|demo| (demo, &self.demo_market)),
@@ -162,7 +161,8 @@ impl Startup<'_> {
         };
         let (mut commands, books) = planner.plan();
         let played = mirrored.iter().zip(sources.iter().flat_map(|sources| &sources.models));
-        commands.extend(played.map(|(played, model)| generated::set_model(played.symbol, *model)));
+        commands
+            .extend(played.map(|(played, model)| price_models::set_model(played.symbol, *model)));
         (commands, books)
     }
 

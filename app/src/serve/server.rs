@@ -1,10 +1,9 @@
 //! The components of a serving process: started, supervised and stopped in order.
 
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fmt, thread};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
@@ -32,7 +31,7 @@ use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
 use super::supervisor::Supervisor;
 use super::view_snapshots::{FrozenViews, ViewSnapshots};
-use super::{cluster, host, publishing};
+use super::{cluster, demo, host, publishing};
 use crate::feed::serving::RunningFeed;
 use crate::logging::banner;
 use crate::report::serving::RunningReport;
@@ -137,7 +136,7 @@ impl Server {
             && let Some(gateway) = &self.client_gateway
             && let Some([key, _]) = gateway.user_keys()
         {
-            crate::demo_account::set_hedge_mode(gateway.address, &key)?;
+            demo::set_hedge_mode(gateway.address, &key)?;
         }
         if let Some(embedding) = &start.embedding {
             // Without a receiver, the exchange is about to be stopped.

@@ -15,6 +15,9 @@ use feed::update::{Detail, Listing};
 use gateway_core::options::Time;
 use inspect::point_in_time::utc;
 use marketdata::{CandleState, ContractPast, Past, PastLimits};
+use markets::contracts::{self, MirroredContract};
+use markets::instruments;
+use markets::replay::Replay;
 use mirror::{MirrorStatus, Rounds};
 use node::offline::Folder;
 use protocol::instrument::Symbol;
@@ -28,10 +31,7 @@ use crate::feed::known_sources::KnownSources;
 use crate::feed::rules::{self, WatchedSymbol};
 use crate::feed::{history, mirroring};
 use crate::logging::banner;
-use crate::markets::contracts::{self, MirroredContract};
-use crate::markets::generated;
-use crate::markets::replay::Replay;
-use crate::markets::{Markets, instruments};
+use crate::markets::Markets;
 
 /// The most numbered names to try for a new folder next to the default data folder.
 const FOLDERS_MAX: u32 = 10_000;
@@ -118,7 +118,7 @@ impl Sources {
         } else {
             prepare_recorded(args, markets, config)?;
             let replay = if markets.is_generated() {
-                let generated = generated::open(markets, args.seed, shape, config)?;
+                let generated = markets.generate(args.seed, shape, config)?;
                 let mut replay = prepare_replay(generated.recording, markets, config, signals)?;
                 // The models give the history, which ends where the clock begins.
                 let time = replay.rounds.start();
@@ -344,7 +344,7 @@ fn prepare_replay(
         .chain(recording.caveats())
         .for_each(|warning| warn!("{}", Escaped(warning)));
     let (trades, candles) = (config.local.gateway.history.trades, config.local.past_candles);
-    Replay::prepare(recording, markets, PastLimits { trades, candles }, signals)
+    Replay::prepare(recording, &markets.playback(), PastLimits { trades, candles }, signals)
 }
 
 fn prepare_recorded(args: &arguments::Serve, markets: &Markets, config: &mut Config) -> Result<()> {

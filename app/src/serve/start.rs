@@ -8,6 +8,8 @@ use anyhow::{Context, Result, ensure};
 use bus::Readers;
 use config::{Config, Names};
 use gateway_core::options::Time;
+use markets::demo::{DemoMarket, parse_pairs};
+use markets::demo_account;
 use node::LogGap;
 use node::seal::Sealer;
 use replication::{Clock, RecordedClock, SystemClock};
@@ -20,11 +22,10 @@ use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
 use super::{certificate, compared, demo, descriptors, publishing, start_flags, web_ui};
+use crate::arguments;
 use crate::commands::load_with_names;
 use crate::feed::generated::expand_source;
-use crate::generated::symbols::{DemoMarket, parse_pairs};
 use crate::markets::Markets;
-use crate::{arguments, demo_account};
 
 /// An admin token with fewer characters gives a warning.
 const TOKEN_LENGTH_MIN: usize = 16;
@@ -265,7 +266,7 @@ fn generated_symbols(demo: &DemoMarket, markets: &Markets) -> Vec<String> {
     if demo.adds_default_symbols() {
         vec![marketdata::names::DEFAULT_SYMBOLS_WORD.to_owned()]
     } else if markets.is_generated() && markets.read.symbols.is_empty() {
-        vec![crate::markets::generated::SYMBOL_DEFAULT.to_owned()]
+        vec![markets::generated_recording::SYMBOL_DEFAULT.to_owned()]
     } else if markets.is_generated() || markets.market.is_empty() {
         markets.read.symbols.iter().map(|symbol| symbol.trim().to_owned()).collect()
     } else {

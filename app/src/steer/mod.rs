@@ -10,13 +10,13 @@ use std::io::Write;
 use anyhow::{Result, anyhow};
 use clap::Args;
 use cli_support::text::{choices, decimal};
+use markets::demo_account::ACCOUNT;
 use protocol::Amount;
 use protocol::instrument::AssetName;
 use serde_json::{Value, json};
 
 use crate::arguments::Settings;
 use crate::contact::{AdminClient, Rejected};
-use crate::demo_account::ACCOUNT;
 use crate::which_exchange::{Purpose, Role};
 pub use fault::{Fault, fault};
 pub use phase::{Phase, phase};

@@ -82,6 +82,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("app/node-link", "node-link", "protocol status store bus node gateway-core").system_tests("serve::cluster serve::orders serve::processes::gateways"),
     row("app/manual", "manual", "").system_tests("manual"),
     row("app/config", "config", ANY_ABOVE).system_tests("manual serve::decisions serve::demo_account serve::modes"),
+    row("marketdata/markets", "markets", "protocol cli-support node generator marketdata feed mirror recordings pnl inspect bot-runner config").system_tests("serve::markets serve::generated_market serve::demo serve::demo_account").suites("backtest generated_prices"),
     row("tools/doctor", "doctor", "platform tls gateway-core config").system_tests("manual").suites("guides"),
     row("app", "outcry", ANY_ABOVE).system_tests("manual serve::decisions serve::demo serve::logging serve::manual serve::modes serve::operations serve::shutdown").suites("guides"),
     row("tests/support", TEST_SUPPORT, "sdk"),

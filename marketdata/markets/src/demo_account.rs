@@ -1,7 +1,6 @@
 //! The demo's account of `KEY_A`, as `--funds` and the other flags of the account describe it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
 use bot_runner::account::AccountFlags;
@@ -11,18 +10,15 @@ use node::venue::{Rates, VenueState};
 use protocol::FeeScope;
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;
-use sdk::{Credentials, Rest};
 use tracing::warn;
 
-use crate::contact::reachable;
-
 /// The owner of `KEY_A`.
-pub(crate) const ACCOUNT: &str = "demo-a";
+pub const ACCOUNT: &str = "demo-a";
 /// The beginning of the transfer ids of `--funds`. A later start recognizes them by it.
 const FUNDS_PREFIX: &str = "--funds/";
 
 /// Sets the account's commission. The flags take precedence over the configuration.
-pub(crate) fn set_commission(
+pub fn set_commission(
     flags: &AccountFlags,
     configured: &mut Venue,
     demo: &mut Venue,
@@ -43,23 +39,6 @@ pub(crate) fn set_commission(
     Ok(())
 }
 
-/// Sets the position mode as a client does, because the configuration has no such setting.
-pub(crate) fn set_hedge_mode(address: SocketAddr, key: &Credentials) -> Result<()> {
-    const NO_CHANGE: i64 = -4059;
-    let rest = Rest::new(&reachable(address).to_string());
-    // A recorded market has its own time.
-    let time = rest.get("/fapi/v1/time")?.success()?["serverTime"].to_string();
-    let parameters = [("dualSidePosition", "true"), ("timestamp", time.as_str())];
-    let response = rest.signed(key, "POST", "/fapi/v1/positionSide/dual", &parameters)?;
-    let body = response.json()?;
-    ensure!(
-        response.status == 200 || body["code"] == NO_CHANGE,
-        "--hedge-mode: {}. Leave it out, or name a new folder with --data",
-        body["msg"].as_str().unwrap_or_default().trim_end_matches('.')
-    );
-    Ok(())
-}
-
 pub(crate) fn is_chosen(id: &TransferId) -> bool {
     id.as_str().starts_with(FUNDS_PREFIX)
 }
@@ -70,7 +49,7 @@ pub(crate) fn has_chosen_funds(demo: &Venue, state: &VenueState) -> bool {
 }
 
 /// Returns the demo with the chosen funds in place of its own. Only a new data folder can get them.
-pub(crate) fn with_funds(
+pub fn with_funds(
     flags: &AccountFlags,
     configured: &Venue,
     demo: &Config,
@@ -112,7 +91,7 @@ pub(crate) fn with_funds(
 }
 
 /// Adds an asset of `--funds` that no symbol has. The warning is for a typing error.
-pub(crate) fn add_unlisted(asset: AssetName, demo: &mut Venue) -> Result<()> {
+pub fn add_unlisted(asset: AssetName, demo: &mut Venue) -> Result<()> {
     ensure!(
         !asset.as_str().ends_with(WALLET_SUFFIX),
         "--funds {asset}: no contract has this wallet: add one with --symbols, or leave it out"

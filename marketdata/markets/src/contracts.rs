@@ -17,7 +17,7 @@ use recordings::uncovered;
 use serde_json::Value;
 
 /// The market of Binance's USD-M futures in a listing.
-pub(crate) const USDM: &str = "usdm";
+pub const USDM: &str = "usdm";
 /// A shorter time without mark prices is not reported. One missing candle of a minute is.
 const MARK_GAP_MIN_NS: u64 = MINUTE_NS - SECOND_NS;
 /// The funding rates may end this long before the prices do.
@@ -25,13 +25,13 @@ const FUNDING_MISSING_MAX_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// A mirrored contract, and where its mark price and funding come from.
 #[derive(Debug, Clone)]
-pub(crate) struct MirroredContract {
-    pub(crate) symbol: Symbol,
-    pub(crate) terms: ContractDefinition,
-    pub(crate) mark: String,
-    pub(crate) funding: String,
+pub struct MirroredContract {
+    pub symbol: Symbol,
+    pub terms: ContractDefinition,
+    pub mark: String,
+    pub funding: String,
     /// What the recording lacks, as whole sentences.
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 /// Returns for each listing whether it becomes a contract. A recorded spot market stays one beside futures of
@@ -60,7 +60,7 @@ pub(crate) fn choose(listings: &[Listing], is_live: bool) -> Result<Vec<bool>> {
 }
 
 /// Makes the contract of a definition that has the venue's names. Its exchangeInfo, if any, gives the terms.
-pub(super) fn define(listing: &Listing, shown: InstrumentDefinition) -> Result<Instrument> {
+pub(crate) fn define(listing: &Listing, shown: InstrumentDefinition) -> Result<Instrument> {
     let mut defined = contract::define(shown)?;
     let response = listing.exchange_info.as_ref().filter(|_| listing.market == USDM);
     if let Some((response, terms)) = response.zip(defined.contract.as_mut()) {
@@ -87,14 +87,14 @@ pub(super) fn define(listing: &Listing, shown: InstrumentDefinition) -> Result<I
 }
 
 /// Parses a signed percentage or fraction to units of 10^-8.
-pub(super) fn funding_rate(text: &str) -> Result<i64, &'static str> {
+pub fn funding_rate(text: &str) -> Result<i64, &'static str> {
     let rate = cli_support::rate::signed(text).filter(|rate| rate.unsigned_abs() <= SCALE / 10);
     rate.ok_or("expected a rate from -10% to 10%, as in 0.01%, or a fraction, as in 0.0001")
 }
 
 /// Gives the rate of `--funding-rate` to the contracts whose recording has no funding rates. Without the flag,
 /// each of them needs a configured rate.
-pub(crate) fn set_fixed_rates(
+pub fn set_fixed_rates(
     listings: &[Listing],
     defined: &mut [Instrument],
     given: Option<i64>,
@@ -123,7 +123,7 @@ pub(crate) fn set_fixed_rates(
 }
 
 /// Adds a warning to the first contract for which a plain `[fees]` may have been meant.
-pub(crate) fn warn_of_spot_fees(contracts: &mut [MirroredContract], fees: &[Fees]) {
+pub fn warn_of_spot_fees(contracts: &mut [MirroredContract], fees: &[Fees]) {
     let has_scope = |scope| fees.iter().any(|fees| fees.scope == scope);
     let lacks_fees =
         |contract: &&mut MirroredContract| fees.iter().all(|fees| fees.name != contract.symbol);
@@ -183,19 +183,19 @@ fn set_filter(filters: &mut Filters, given: &Value) -> Option<()> {
 }
 
 impl MirroredContract {
-    pub(crate) fn live(symbol: Symbol, terms: &ContractDefinition) -> MirroredContract {
+    pub fn live(symbol: Symbol, terms: &ContractDefinition) -> MirroredContract {
         let (mark, funding) = ("the venue's".to_owned(), "the venue's".to_owned());
         MirroredContract { symbol, terms: *terms, mark, funding, warnings: Vec::new() }
     }
 
-    pub(crate) fn generated(symbol: Symbol, terms: &ContractDefinition) -> MirroredContract {
+    pub fn generated(symbol: Symbol, terms: &ContractDefinition) -> MirroredContract {
         let mark = "the generated price".to_owned();
         let funding = format!("fixed at {} %", exact(Amount(i128::from(terms.funding_rate) * 100)));
         MirroredContract { symbol, terms: *terms, mark, funding, warnings: Vec::new() }
     }
 
     /// Fails if funding rates are missing within `span`, or if the marks do not fit the traded prices.
-    pub(crate) fn recorded(
+    pub fn recorded(
         listing: &Listing,
         (symbol, terms): (Symbol, &ContractDefinition),
         span: (Stamp, Stamp),

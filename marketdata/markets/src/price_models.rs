@@ -12,30 +12,30 @@ use protocol::{
     Command, Envelope, InstrumentDefinition, InstrumentStatus, MINUTE_NS, Price, Stamp,
 };
 
-use super::symbols::{DemoMarket, QUIET_SYMBOL};
+use crate::demo::{DemoMarket, QUIET_SYMBOL};
 
 const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// The instruments that are mirrors of generated prices.
 #[derive(Debug, Default)]
-pub(crate) struct GeneratedBooks {
-    pub(crate) all: Vec<InstrumentDefinition>,
+pub struct GeneratedBooks {
+    pub all: Vec<InstrumentDefinition>,
     /// Those whose assets the demo's accounts get: all that are new, and those that the user has asked for.
-    pub(crate) requested: BTreeSet<Symbol>,
+    pub requested: BTreeSet<Symbol>,
 }
 
-pub(crate) struct Planner<'a> {
-    pub(crate) state: &'a VenueState,
-    pub(crate) configured: &'a Venue,
-    pub(crate) demo: Option<(&'a Venue, &'a DemoMarket)>,
+pub struct Planner<'a> {
+    pub state: &'a VenueState,
+    pub configured: &'a Venue,
+    pub demo: Option<(&'a Venue, &'a DemoMarket)>,
     /// The instruments that follow a live or a recorded market.
-    pub(crate) mirrored: &'a [InstrumentDefinition],
+    pub mirrored: &'a [InstrumentDefinition],
     /// On recorded time nobody plays generated books.
-    pub(crate) is_recorded: bool,
+    pub is_recorded: bool,
     /// An older node of the cluster would compute other prices from a model with a series.
-    pub(crate) has_older_nodes: bool,
-    pub(crate) is_single_node: bool,
-    pub(crate) now: Stamp,
+    pub has_older_nodes: bool,
+    pub is_single_node: bool,
+    pub now: Stamp,
 }
 
 /// Whether the data folder has this symbol without generated prices. Its orders would be filled at invented prices,
@@ -45,7 +45,7 @@ fn is_taken(symbol: &Symbol, state: &VenueState) -> bool {
 }
 
 /// Removes the demo's default symbols that the data folder has for another purpose.
-pub(crate) fn remove_taken(demo: &mut Venue, market: &DemoMarket, state: &VenueState) {
+pub fn remove_taken(demo: &mut Venue, market: &DemoMarket, state: &VenueState) {
     let named = market.named_symbols();
     demo.instruments.retain(|instrument| {
         let symbol = &instrument.definition.symbol;
@@ -54,12 +54,12 @@ pub(crate) fn remove_taken(demo: &mut Venue, market: &DemoMarket, state: &VenueS
     });
 }
 
-pub(crate) fn set_model(symbol: Symbol, model: PriceModel) -> Command {
+pub fn set_model(symbol: Symbol, model: PriceModel) -> Command {
     SetPriceModel { envelope: Envelope::INTERNAL, symbol, model }.into()
 }
 
 /// The model that begins at the reference price at this time.
-pub(crate) fn first_model(
+pub fn first_model(
     definition: &InstrumentDefinition,
     generated: Generated,
     time: Stamp,
@@ -82,12 +82,12 @@ pub(crate) fn first_model(
 }
 
 /// Each first day has its own prices, so that a new demo does not repeat an earlier one.
-pub(crate) fn in_current_series(model: PriceModel) -> PriceModel {
+pub fn in_current_series(model: PriceModel) -> PriceModel {
     model.in_series(((model.origin.0 / DAY_NS) as u32).max(1))
 }
 
 /// What a symbol that is added later shares with the others.
-pub(crate) struct ExistingModels {
+pub struct ExistingModels {
     origin: Option<Stamp>,
     /// For each asset that has a generated price in dollars: that price now, and its reference price.
     changes: BTreeMap<AssetName, [Price; 2]>,
@@ -95,7 +95,7 @@ pub(crate) struct ExistingModels {
 }
 
 impl ExistingModels {
-    pub(crate) fn of<'a>(
+    pub fn of<'a>(
         models: impl Iterator<Item = (&'a InstrumentDefinition, PriceModel)>,
         now: Stamp,
     ) -> ExistingModels {
@@ -111,11 +111,7 @@ impl ExistingModels {
     }
 
     /// A model that has the origin of the others, and fits their current prices.
-    pub(crate) fn join(
-        &self,
-        definition: &InstrumentDefinition,
-        generated: Generated,
-    ) -> PriceModel {
+    pub fn join(&self, definition: &InstrumentDefinition, generated: Generated) -> PriceModel {
         let mut model = first_model(definition, generated, self.now);
         model.origin = self.origin.unwrap_or(self.now);
         if let Some(&[now, reference]) = self.changes.get(&definition.base) {
@@ -129,7 +125,7 @@ impl ExistingModels {
 }
 
 impl Planner<'_> {
-    pub(crate) fn plan(&self) -> (Vec<Command>, GeneratedBooks) {
+    pub fn plan(&self) -> (Vec<Command>, GeneratedBooks) {
         let mut commands = Vec::new();
         let mut books = GeneratedBooks::default();
         let models = self.state.price_models.iter();

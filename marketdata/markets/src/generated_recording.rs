@@ -1,6 +1,7 @@
 //! `--market generated`: generated prices that are played like a recording.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use anyhow::{Result, ensure};
 use config::{Config, Instrument, Source};
@@ -12,40 +13,39 @@ use protocol::synthetic::BookShape;
 use protocol::{MINUTE_NS, SECOND_NS, Stamp};
 use recordings::Recording;
 
-use super::Markets;
-use super::contracts::USDM;
-use crate::generated::plan::first_model;
-use crate::generated::symbols::{DemoMarket, parse_pairs};
+use crate::contracts::USDM;
+use crate::demo::DemoMarket;
+use crate::price_models::first_model;
 
 const LENGTH_DEFAULT_NS: u64 = 7 * 24 * 60 * MINUTE_NS;
-pub(crate) const SYMBOL_DEFAULT: &str = "BTCUSDT";
+pub const SYMBOL_DEFAULT: &str = "BTCUSDT";
 
-pub(crate) struct GeneratedRecording {
-    pub(crate) recording: Recording,
+pub struct GeneratedRecording {
+    pub recording: Recording,
     /// For each listing. The models are in recorded time.
-    pub(crate) instruments: Vec<Instrument>,
-    pub(crate) models: Vec<PriceModel>,
+    pub instruments: Vec<Instrument>,
+    pub models: Vec<PriceModel>,
 }
 
-/// A symbol that `config` defines keeps that definition, and its reference price if it has one.
-pub(crate) fn open(
-    markets: &Markets,
-    seed: u64,
-    shape: BookShape,
-    config: &Config,
-) -> Result<GeneratedRecording> {
-    let from = markets.from.map_or(RECORDED_ORIGIN, |from| Stamp(from.0 - from.0 % SECOND_NS));
-    let until = markets.to.unwrap_or(Stamp(from.0 + LENGTH_DEFAULT_NS));
+/// The time that `--from` and `--to` ask for.
+pub fn span(from: Option<Stamp>, to: Option<Stamp>) -> Result<Range<Stamp>> {
+    let from = from.map_or(RECORDED_ORIGIN, |from| Stamp(from.0 - from.0 % SECOND_NS));
+    let until = to.unwrap_or(Stamp(from.0 + LENGTH_DEFAULT_NS));
     ensure!(
         until > from,
         "--to is not after the start, which is 2025-01-01 unless --from names another"
     );
-    let mut named = parse_pairs(&markets.read.symbols)?;
-    if named.is_empty() {
-        named.extend(Pair::parse(SYMBOL_DEFAULT));
-    }
-    named.iter_mut().for_each(|pair| pair.is_contract |= markets.futures);
-    let market = DemoMarket { named, prices: markets.prices, seed, ..DemoMarket::default() };
+    Ok(from..until)
+}
+
+/// A symbol that `config` defines keeps that definition, and its reference price if it has one.
+pub fn open(
+    market: &DemoMarket,
+    span: Range<Stamp>,
+    funding_rate: Option<i64>,
+    shape: BookShape,
+    config: &Config,
+) -> Result<GeneratedRecording> {
     let known = market.configuration()?.venue.instruments.into_iter();
     let mut known =
         BTreeMap::from_iter(known.map(|known| (known.definition.symbol.to_string(), known)));
@@ -57,13 +57,13 @@ pub(crate) fn open(
         let is_meant = |other: &Instrument| other.definition.symbol.as_str() == pair.symbol();
         // A symbol that is named twice is gone the second time.
         let Some(instrument) = known.remove(&pair.symbol()) else { continue };
-        let instrument = with_flags(instrument, markets);
+        let instrument = with_flags(instrument, funding_rate);
         let configured = config.venue.instruments.iter().find(|other| is_meant(other));
         let mut definition = configured.unwrap_or(&instrument).definition;
         if definition.reference_price.is_zero() {
             definition.reference_price = instrument.definition.reference_price;
         }
-        let model = first_model(&definition, market.generated(false), from);
+        let model = first_model(&definition, market.generated(false), span.start);
         let model = PriceModel { origin: RECORDED_ORIGIN, ..model.in_series(RECORDED_SERIES) };
         let path = PricePath::new(model, &definition);
         listings.push(listing(pair, &path, &instrument));
@@ -71,14 +71,14 @@ pub(crate) fn open(
         models.push(model);
         paths.push(path);
     }
-    let recording = Recording::generated(listings, paths, from..until, shape);
+    let recording = Recording::generated(listings, paths, span, shape);
     Ok(GeneratedRecording { recording, instruments, models })
 }
 
-fn with_flags(mut instrument: Instrument, markets: &Markets) -> Instrument {
+fn with_flags(mut instrument: Instrument, funding_rate: Option<i64>) -> Instrument {
     if let Some(terms) = &mut instrument.contract {
         terms.index_symbol = protocol::instrument::Symbol::EMPTY;
-        terms.funding_rate = markets.funding_rate.unwrap_or(terms.funding_rate);
+        terms.funding_rate = funding_rate.unwrap_or(terms.funding_rate);
     }
     Instrument { history_seed: None, source: Source::Flag("mirror".to_owned()), ..instrument }
 }

@@ -6,25 +6,25 @@ use feed::url::encoded;
 use marketdata::Interval;
 use protocol::date::{day_of_month, day_text, month_of_day};
 
-pub(super) const MARK_KLINES: &str = "markPriceKlines";
-pub(super) const FUNDING_RATE: &str = "fundingRate";
+pub const MARK_KLINES: &str = "markPriceKlines";
+pub const FUNDING_RATE: &str = "fundingRate";
 
 /// One kind of data of one symbol.
-pub(super) struct Dataset {
-    pub(super) base_url: String,
-    pub(super) symbol: String,
+pub struct Dataset {
+    pub base_url: String,
+    pub symbol: String,
     /// `klines`, `trades`, `aggTrades`, [`MARK_KLINES`] or [`FUNDING_RATE`].
-    pub(super) kind: &'static str,
+    pub kind: &'static str,
     /// Only klines have one.
-    pub(super) interval: Option<Interval>,
-    pub(super) is_usdm: bool,
+    pub interval: Option<Interval>,
+    pub is_usdm: bool,
 }
 
 /// A range of days, counted from 1970. Both ends are included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Period {
-    pub(super) first: u64,
-    pub(super) last: u64,
+pub struct Period {
+    pub first: u64,
+    pub last: u64,
 }
 
 impl Dataset {
@@ -66,7 +66,7 @@ impl Dataset {
     }
 
     /// The default folder. Files of spot and of futures have the same names, so their folders must differ.
-    pub(super) fn folder(&self) -> String {
+    pub fn folder(&self) -> String {
         match self.kind {
             MARK_KLINES => format!("{}-{MARK_KLINES}", self.name()),
             FUNDING_RATE => self.name(),
@@ -84,11 +84,11 @@ impl Dataset {
 }
 
 impl Period {
-    pub(super) fn day(day: u64) -> Period {
+    pub fn day(day: u64) -> Period {
         Period { first: day, last: day }
     }
 
-    pub(super) fn month_of(day: u64) -> Period {
+    pub fn month_of(day: u64) -> Period {
         let month = month_of_day(day.cast_signed());
         let [first, next] = [month, month + 1].map(|month| day_of_month(month).cast_unsigned());
         Period { first, last: next - 1 }

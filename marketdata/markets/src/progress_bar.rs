@@ -6,10 +6,10 @@ use cli_support::progress::{bar, percent};
 use cli_support::progress_line::ProgressLine;
 use tracing::info;
 
-pub(super) const LOG_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const LOG_INTERVAL: Duration = Duration::from_secs(2);
 
 /// `text` must not contain control characters.
-pub(super) fn show(line: &mut ProgressLine, done: u64, all: u64, text: impl FnOnce() -> String) {
+pub(crate) fn show(line: &mut ProgressLine, done: u64, all: u64, text: impl FnOnce() -> String) {
     if line.poll_due() {
         match line.is_terminal() {
             true => line.show(format!("{} {}", bar(done, all), text())),

@@ -16,39 +16,38 @@ use protocol::date::second_text;
 use protocol::{MINUTE_NS, Price, SECOND_NS, Side, Stamp};
 use recordings::{MergedUpdates, Recording};
 
-use super::Markets;
-use super::progress_bar::{self, LOG_INTERVAL};
-use super::schedule::{Extent, schedule};
+use crate::progress_bar::{self, LOG_INTERVAL};
+use crate::schedule::{Extent, Playback, schedule};
 
 /// Progress and stop signals are checked after this many updates.
 const UPDATES_PER_CHECK: usize = 4_096;
 /// The most updates that are read to find the symbols that begin within the first minute.
 const HEAD_MAX: usize = 50_000;
 
-pub(crate) struct Replay {
+pub struct Replay {
     /// Their prices are those at the start of the replay.
-    pub(crate) listings: Vec<Listing>,
+    pub listings: Vec<Listing>,
     /// The mark at which each listing starts as a contract. It is 0 if its data begins later.
-    pub(crate) first_marks: Vec<Price>,
-    pub(crate) recording: Arc<Recording>,
-    pub(crate) pasts: Vec<Past>,
-    pub(crate) contract_pasts: Vec<ContractPast>,
-    pub(crate) rounds: Rounds,
+    pub first_marks: Vec<Price>,
+    pub recording: Arc<Recording>,
+    pub pasts: Vec<Past>,
+    pub contract_pasts: Vec<ContractPast>,
+    pub rounds: Rounds,
     /// The first and the last recorded time that is played.
-    pub(crate) span: (Stamp, Stamp),
+    pub span: (Stamp, Stamp),
 }
 
 impl Replay {
-    pub(crate) fn prepare(
+    pub fn prepare(
         recording: Recording,
-        markets: &Markets,
+        playback: &Playback,
         limits: PastLimits,
         signals: &Signals,
     ) -> Result<Replay> {
         let mut listings = recording.listings().to_vec();
         let candles_ns = listings.iter().map(|it| it.candle_ns).collect();
         let extent = Extent { start: recording.start(), end: recording.end(), candles_ns };
-        let schedule = schedule(markets, &extent, Stamp(now_ns()))?;
+        let schedule = schedule(playback, &extent, Stamp(now_ns()))?;
         let (pasts, contract_pasts, updates) = read_past(&recording, &schedule, limits, signals)?;
         let (head, rest) = split_head(&recording, updates, schedule.from).with_context(|| {
             format!("cannot play from {}; `outcry market info` shows the span", utc(schedule.from))
@@ -67,7 +66,7 @@ impl Replay {
             Ok(Box::new(gaps.chain(repeated.updates(from)?)) as UpdateStream)
         };
         let mut rounds = Rounds::new(updates, open, schedule);
-        if markets.now && markets.speed.is_none_or(|speed| speed == Speed::REAL) {
+        if playback.now && playback.speed.is_none_or(|speed| speed == Speed::REAL) {
             rounds.keep_system_time(Stamp(now_ns()));
         }
         let first = schedule.repeats_from.unwrap_or(schedule.from);

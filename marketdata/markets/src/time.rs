@@ -7,7 +7,7 @@ use protocol::{MILLISECOND_NS, Stamp};
 
 /// Parses a UTC date and time, or a count since 1970. From 2001 on, the length of a count tells its unit.
 /// A shorter count is taken as milliseconds.
-pub(crate) fn parse(text: &str) -> Result<Stamp, &'static str> {
+pub fn parse(text: &str) -> Result<Stamp, &'static str> {
     let count = text.parse::<u64>().ok();
     let counted = count.and_then(|count| count.checked_mul(unit_ns(count, MILLISECOND_NS)));
     let dated = || parse_time(text.strip_suffix("+00:00").unwrap_or(text));

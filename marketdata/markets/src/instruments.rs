@@ -19,16 +19,15 @@ use protocol::{
     SCALE, Stamp, StpMode, Text, TransferDirection,
 };
 
-use super::contracts;
-use crate::demo_account;
-use crate::generated::plan::GeneratedBooks;
+use crate::price_models::GeneratedBooks;
+use crate::{contracts, demo_account};
 
 /// The mirror account's balance in each asset: more than any book holds.
 const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));
 /// What the demo's accounts get of a mirrored asset that the demo does not have.
-pub(crate) const DEMO_FUNDS: Amount = Amount(1_000_000_000 * SCALE as i128);
+pub const DEMO_FUNDS: Amount = Amount(1_000_000_000 * SCALE as i128);
 /// The same of a futures wallet. With more, no position would ever have a liquidation price.
-pub(crate) const DEMO_WALLET_FUNDS: Amount = Amount(10_000 * SCALE as i128);
+pub const DEMO_WALLET_FUNDS: Amount = Amount(10_000 * SCALE as i128);
 /// A generated symbol brings them at least this many dollars' worth of each asset.
 const GENERATED_FUNDS_DOLLARS: u32 = 100_000;
 /// The limits of the filters that a recording does not state. No order reaches them.
@@ -38,7 +37,7 @@ const ICEBERG_PARTS_MAX: u32 = 1_000;
 const TRAILING_DELTA_MAX: u32 = 1_000_000;
 
 /// What the demo's accounts get of the base asset and the quote asset of a generated symbol.
-pub(crate) fn generated_funds(definition: &InstrumentDefinition) -> [Amount; 2] {
+pub fn generated_funds(definition: &InstrumentDefinition) -> [Amount; 2] {
     generator::amounts_worth(GENERATED_FUNDS_DOLLARS, definition)
 }
 
@@ -46,7 +45,7 @@ pub(crate) fn generated_funds(definition: &InstrumentDefinition) -> [Amount; 2] 
 /// once in a recording. Others get their venue as a suffix. Contracts count apart from spot symbols.
 ///
 /// `mirrors` has the values of `--mirror`, and is empty for a recording.
-pub(crate) fn define(
+pub fn define(
     listings: &[Listing],
     mirrors: &[String],
     is_futures: bool,
@@ -124,7 +123,7 @@ fn usual_order_value_min(quote: &str) -> Amount {
     Amount(units.into())
 }
 
-pub(crate) fn define_one(listing: &Listing, suffix: &str, is_contract: bool) -> Result<Instrument> {
+pub fn define_one(listing: &Listing, suffix: &str, is_contract: bool) -> Result<Instrument> {
     let shown = definition(listing, suffix)?;
     if is_contract {
         contracts::define(listing, shown)
@@ -203,11 +202,7 @@ fn any_lots_of(listing: &Listing) -> LotSize {
 
 /// Gives an instrument the tick that its recording has at this recorded time. If an exchangeInfo file has stated
 /// another, that file is of another time, and so is its lot.
-pub(crate) fn set_tick_of_time(
-    definition: &mut InstrumentDefinition,
-    listing: &Listing,
-    time: Stamp,
-) {
+pub fn set_tick_of_time(definition: &mut InstrumentDefinition, listing: &Listing, time: Stamp) {
     let tick = listing.tick_at(time);
     if !listing.ticks.is_empty() && tick != definition.filters.price.tick {
         *definition = definition.with_tick(tick);
@@ -220,7 +215,7 @@ pub(crate) fn set_tick_of_time(
 
 /// Makes these instruments mirrors, initially suspended, and ends the other mirrors of an earlier run. Earlier
 /// commands have `ended` some mirrors of the state.
-pub(crate) fn plan(
+pub fn plan(
     (of_sources, ended): (&[InstrumentDefinition], &BTreeSet<Symbol>),
     generated: &GeneratedBooks,
     (configured, demo): (&Venue, Option<&Venue>),

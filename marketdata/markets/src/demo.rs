@@ -13,9 +13,9 @@ use protocol::{Price, SCALE};
 use toml::{Table, Value, toml};
 
 /// The symbols and accounts that every demo has, as a configuration file.
-pub(crate) const VENUE: &str = include_str!("../serve/demo.toml");
+pub const VENUE: &str = include_str!("demo.toml");
 /// The symbol that no bot trades, on spot and on `/fapi`.
-pub(crate) const QUIET_SYMBOL: &str = "LTCUSDT";
+pub const QUIET_SYMBOL: &str = "LTCUSDT";
 /// What the demo has beside the symbols of its file, unless `--symbols` names others.
 const DEFAULT_SYMBOLS: &str = "SOLUSDT XRPUSDT DOGEUSDT ADAUSDT TRXUSDT LINKUSDT AVAXUSDT DOTUSDT SUIUSDT PEPEUSDT \
     BTCUSDC USDCUSDT ETHBTC BNBBTC BNBETH SOLBTC ETHUSDT.P BNBUSDT.P SOLUSDT.P XRPUSDT.P DOGEUSDT.P";
@@ -23,7 +23,7 @@ const LISTS: [&str; 2] = ["instrument", "contract"];
 const SYMBOLS_MAX: usize = 5_000;
 
 /// Reads the values of `--symbols`.
-pub(crate) fn parse_pairs(texts: &[String]) -> Result<Vec<Pair>> {
+pub fn parse_pairs(texts: &[String]) -> Result<Vec<Pair>> {
     ensure!(texts.len() <= SYMBOLS_MAX, "--symbols takes at most {SYMBOLS_MAX} symbols");
     let mut pairs = Vec::new();
     for text in texts.iter().filter(|text| !text.trim().is_empty()) {
@@ -75,17 +75,17 @@ fn table_of(pair: &Pair, demo: &Table) -> Result<Table> {
 
 /// What the command line says about the demo's prices.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct DemoMarket {
-    pub(crate) named: Vec<Pair>,
-    pub(crate) has_default_symbols: bool,
-    pub(crate) prices: PriceFlags,
-    pub(crate) seed: u64,
+pub struct DemoMarket {
+    pub named: Vec<Pair>,
+    pub has_default_symbols: bool,
+    pub prices: PriceFlags,
+    pub seed: u64,
     /// Otherwise the symbols have only a history.
-    pub(crate) moves: bool,
+    pub moves: bool,
 }
 
 impl DemoMarket {
-    pub(crate) fn generated(&self, has_book: bool) -> Generated {
+    pub fn generated(&self, has_book: bool) -> Generated {
         Generated {
             seed: history::seed_of_flag(self.seed),
             volatility: self.prices.volatility.unwrap_or(SCALE),
@@ -94,24 +94,24 @@ impl DemoMarket {
         }
     }
 
-    pub(crate) fn adds_default_symbols(&self) -> bool {
+    pub fn adds_default_symbols(&self) -> bool {
         self.has_default_symbols && self.named.is_empty()
     }
 
     /// The stored symbols that the command line names.
-    pub(crate) fn named_symbols(&self) -> BTreeSet<String> {
+    pub fn named_symbols(&self) -> BTreeSet<String> {
         self.named.iter().map(Pair::symbol).collect()
     }
 
     /// The configuration of the demo's venue. Its local settings are the defaults.
-    pub(crate) fn configuration(&self) -> Result<Config> {
+    pub fn configuration(&self) -> Result<Config> {
         let mut venue = VENUE.parse().context("the demo's venue")?;
         self.add_to(&mut venue)?;
         Ok(config::parse(&venue.to_string(), "the demo's venue")?)
     }
 
     /// Adds the symbols that `venue` lacks, and says for each of its symbols where its prices come from.
-    pub(crate) fn add_to(&self, venue: &mut Table) -> Result<()> {
+    pub fn add_to(&self, venue: &mut Table) -> Result<()> {
         let demo: Table = VENUE.parse().context("the demo's venue")?;
         let defaults =
             if self.adds_default_symbols() { default_pairs().collect() } else { Vec::new() };

@@ -2,17 +2,27 @@
 
 use anyhow::{Result, ensure};
 use inspect::point_in_time::utc;
+use marketdata::mirror::Speed;
 use mirror::Schedule;
 use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
 use tracing::warn;
-
-use super::Markets;
 
 const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 /// The beginning of 1980. A number in another unit or format, such as 20240301, is read as an earlier time.
 const PLAUSIBLE_FROM: Stamp = Stamp(3_652 * DAY_NS);
 /// Every time zone differs from UTC by a multiple of this.
 const ZONE_STEP_NS: u64 = 15 * MINUTE_NS;
+
+/// The part of a recording that the user asks for, and how it is played.
+#[derive(Debug, Default)]
+pub struct Playback {
+    pub from: Option<Stamp>,
+    pub to: Option<Stamp>,
+    /// Shift it to the system time.
+    pub now: bool,
+    pub loops: bool,
+    pub speed: Option<Speed>,
+}
 
 /// What the schedule needs to know of a recording.
 pub(crate) struct Extent {
@@ -24,13 +34,12 @@ pub(crate) struct Extent {
 }
 
 /// `now` is the system time.
-pub(crate) fn schedule(markets: &Markets, extent: &Extent, now: Stamp) -> Result<Schedule> {
-    // Generated prices begin at `--from`.
-    let requested = first_time(markets.from.filter(|_| !markets.is_generated()), extent)?;
-    let last = last_time(markets.to, requested, extent)?;
+pub(crate) fn schedule(playback: &Playback, extent: &Extent, now: Stamp) -> Result<Schedule> {
+    let requested = first_time(playback.from, extent)?;
+    let last = last_time(playback.to, requested, extent)?;
     let step_ns = shift_step(&extent.candles_ns);
     let (mut from, mut shift_ns) = (requested, 0);
-    if markets.now {
+    if playback.now {
         // The replay begins as far into a candle as the system time is.
         let distance = now.0.cast_signed() - requested.0.cast_signed();
         let into_candle = distance.rem_euclid(step_ns.max(MILLISECOND_NS).cast_signed());
@@ -42,7 +51,7 @@ pub(crate) fn schedule(markets: &Markets, extent: &Extent, now: Stamp) -> Result
              earlier --from, or leave --now out"
         );
     }
-    let repeats_from = markets.loops.then(|| candle_open(requested, extent.start, step_ns));
+    let repeats_from = playback.loops.then(|| candle_open(requested, extent.start, step_ns));
     Ok(Schedule { from, last, repeats_from, step_ns, shift_ns })
 }
 
@@ -116,7 +125,7 @@ fn candle_open(time: Stamp, start: Stamp, step_ns: u64) -> Stamp {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::markets::time::parse;
+    use crate::time::parse;
 
     const HOUR_NS: u64 = 60 * MINUTE_NS;
 
@@ -125,16 +134,16 @@ mod tests {
     }
 
     /// A recording that begins on a Monday.
-    fn of(markets: &Markets, candles_ns: &[u64]) -> Result<Schedule> {
+    fn of(playback: &Playback, candles_ns: &[u64]) -> Result<Schedule> {
         let (start, end) = (at("2024-03-04"), Some(at("2024-05-31T23:59:59.999")));
         let extent = Extent { start, end, candles_ns: candles_ns.to_vec() };
-        schedule(markets, &extent, at("2026-01-01T10:37:20"))
+        schedule(playback, &extent, at("2026-01-01T10:37:20"))
     }
 
     #[test]
     fn now_begins_at_the_system_time_and_both_shifts_keep_candles_whole() {
         let from = Some(at("2024-03-13T05:02:10"));
-        let markets = Markets { from, now: true, loops: true, ..Markets::default() };
+        let playback = Playback { from, now: true, loops: true, ..Playback::default() };
         for (candles_ns, first, repeated) in [
             (&[0][..], "2024-03-13T05:02:10", "2024-03-13T05:02:10"),
             (&[MINUTE_NS], "2024-03-13T05:02:20", "2024-03-13T05:02"),
@@ -142,7 +151,7 @@ mod tests {
             (&[HOUR_NS + MILLISECOND_NS], "2024-03-13T05:37:20", "2024-03-13T05:00"),
             (&[7 * DAY_NS], "2024-03-14T10:37:20", "2024-03-11"),
         ] {
-            let it = of(&markets, candles_ns).unwrap();
+            let it = of(&playback, candles_ns).unwrap();
             assert_eq!((it.from, it.repeats_from), (at(first), Some(at(repeated))), "{first}");
             assert_eq!(it.from.0 + it.shift_ns.cast_unsigned(), at("2026-01-01T10:37:20").0);
         }
@@ -151,8 +160,9 @@ mod tests {
     #[test]
     fn times_outside_the_recording_are_limited_or_rejected() {
         let span = |from: &str, to: &str| {
-            let markets = Markets { from: Some(at(from)), to: Some(at(to)), ..Markets::default() };
-            let it = of(&markets, &[HOUR_NS]).map_err(|error| error.to_string())?;
+            let playback =
+                Playback { from: Some(at(from)), to: Some(at(to)), ..Playback::default() };
+            let it = of(&playback, &[HOUR_NS]).map_err(|error| error.to_string())?;
             Ok::<_, String>((it.from, it.last.unwrap()))
         };
         let whole = (at("2024-03-04"), at("2024-05-31T23:59:59.999"));
