@@ -1,5 +1,4 @@
-//! The binary `outcry`: command line, wiring of threads, and subcommands. It depends on every crate, and
-//! contains no domain logic.
+//! The binary `outcry`: it parses the command line, finds the exchange that a command means, and wires the components.
 
 pub mod admin;
 pub mod arguments;

@@ -249,10 +249,10 @@ fn run(command: Command) -> Result<u8> {
             recordings::captures::bitstamp(&log, out)?
         }
         Command::Report(args) => report_query::report(&args, &signals()?).map(|()| true)?,
-        Command::Feed(Feed::Watch(args)) => feed::watch(&args, &signals()?).map(|()| true)?,
-        Command::Feed(Feed::Read(args)) => feed::read(&args, &signals()?).map(|()| true)?,
-        Command::Feed(Feed::Record(args)) => feed::record(&args, &signals()?, out)?,
-        Command::Feed(Feed::Replay(args)) => feed::replay(&args, &signals()?, out)?,
+        Command::Feed(Feed::Watch(args)) => feed::watch(args, &signals()?).map(|()| true)?,
+        Command::Feed(Feed::Read(args)) => feed::read(args, &signals()?).map(|()| true)?,
+        Command::Feed(Feed::Record(args)) => feed::record(args, &signals()?, out)?,
+        Command::Feed(Feed::Replay(args)) => feed::replay(args, &signals()?, out)?,
         Command::Bench(Bench::Colo(args)) => {
             bench_colo::run(&args, &signals()?, out).map(|()| true)?
         }

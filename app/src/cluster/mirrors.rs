@@ -3,10 +3,10 @@
 use anyhow::Result;
 use config::Instrument;
 use drill::MirrorFlags;
+use live_feed::mirroring;
 use markets::instruments;
 
 use crate::arguments::Settings;
-use crate::feed::mirroring;
 
 /// Asks the venues for the instruments that the nodes are going to define.
 pub(super) fn instruments(flags: &MirrorFlags) -> Result<Vec<Instrument>> {

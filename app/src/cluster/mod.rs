@@ -59,7 +59,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     };
     // The error of a node would only be in its log.
     for book in &args.feed {
-        crate::feed::generated::expand_source(book)?;
+        live_feed::generated::expand_source(book)?;
     }
     let has_tls = certificates::is_wanted()?;
     let mirrored = mirrors::instruments(&args.mirrors)?;

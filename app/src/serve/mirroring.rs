@@ -6,6 +6,8 @@ use std::thread::JoinHandle;
 use anyhow::{Result, ensure};
 use bus::{EXTERNAL_SLOTS, EventReader, Slot, Waker};
 use engine::Engine;
+use live_feed::mirroring::MirrorFeed;
+use live_feed::serving::open_log;
 use marketdata::mirror::Speed;
 use mirror::{LiveMirrors, MirrorStatus, Mirrors, Player, RecordedFeed, has_recorded_book};
 use node::{Node, NodeHandle, RunningNode};
@@ -18,8 +20,6 @@ use tracing::warn;
 use super::sources::Sources;
 use super::start::Startup;
 use super::threads::{joined, spawn};
-use crate::feed::mirroring::MirrorFeed;
-use crate::feed::serving::open_log;
 
 const SLOT: u8 = *EXTERNAL_SLOTS.end() + 1;
 const _: () = assert!(SLOT < LEADER_SLOT);

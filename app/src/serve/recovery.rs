@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use anyhow::{Result, ensure};
 use bus::{EventReader, Readers, SavedViews};
 use cli_support::Signals;
+use live_feed::serving::PreparedFeed;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use node::{Node, NodeFile, NodeOptions};
@@ -18,10 +19,8 @@ use super::planning::StartupPlan;
 use super::port::{Port, during};
 use super::producers::Producers;
 use super::start::Startup;
-use super::views;
-use super::{cluster, halted, standby};
+use super::{cluster, halted, standby, views};
 use crate::commands::node_options;
-use crate::feed::serving::PreparedFeed;
 
 /// A node that has recovered and does not run yet.
 pub(super) struct RecoveredNode {

@@ -14,6 +14,9 @@ use config::{Config, Instrument, Source};
 use feed::update::{Detail, Listing};
 use gateway_core::options::Time;
 use inspect::point_in_time::utc;
+use live_feed::known_sources::KnownSources;
+use live_feed::rules::{self, WatchedSymbol};
+use live_feed::{history, mirroring};
 use marketdata::{CandleState, ContractPast, Past, PastLimits};
 use markets::contracts::{self, MirroredContract};
 use markets::instruments;
@@ -27,9 +30,6 @@ use recordings::Recording;
 use tracing::{info, warn};
 
 use crate::arguments;
-use crate::feed::known_sources::KnownSources;
-use crate::feed::rules::{self, WatchedSymbol};
-use crate::feed::{history, mirroring};
 use crate::logging::banner;
 use crate::markets::Markets;
 

@@ -8,6 +8,8 @@ use anyhow::{Context, Result, ensure};
 use bus::Readers;
 use config::{Config, Names};
 use gateway_core::options::Time;
+use live_feed::generated::expand_source;
+use live_feed::generated_venues::GeneratedVenues;
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::demo_account;
 use node::LogGap;
@@ -17,14 +19,12 @@ use rustix::fs::Access;
 use tracing::warn;
 
 use super::embedded::Embedding;
-use super::generated_venues::GeneratedVenues;
 use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
 use super::{certificate, compared, demo, descriptors, publishing, start_flags, web_ui};
 use crate::arguments;
 use crate::commands::load_with_names;
-use crate::feed::generated::expand_source;
 use crate::markets::Markets;
 
 /// An admin token with fewer characters gives a warning.

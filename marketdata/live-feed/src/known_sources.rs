@@ -15,7 +15,7 @@ const FILE: &str = "mirrors.json";
 const VERSION: u32 = 1;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(crate) struct KnownSources {
+pub struct KnownSources {
     version: u32,
     sources: Vec<KnownSource>,
 }
@@ -29,7 +29,7 @@ struct KnownSource {
 }
 
 impl KnownSources {
-    pub(crate) fn of(
+    pub fn of(
         described: &[(Listing, Description)],
         instruments: &[InstrumentDefinition],
     ) -> KnownSources {
@@ -46,13 +46,13 @@ impl KnownSources {
     }
 
     /// The venues can give all of it again, so a file that is missing, damaged or newer counts as empty.
-    pub(crate) fn read(data: &Path) -> KnownSources {
+    pub fn read(data: &Path) -> KnownSources {
         let bytes = fs::read(data.join(FILE)).unwrap_or_default();
         let known = serde_json::from_slice::<KnownSources>(&bytes).ok();
         known.filter(|known| known.version == VERSION).unwrap_or_default()
     }
 
-    pub(crate) fn write(&self, data: &Path) -> Result<()> {
+    pub fn write(&self, data: &Path) -> Result<()> {
         let path = data.join(FILE);
         let temporary = path.with_extension("tmp");
         let written = fs::write(&temporary, serde_json::to_vec(self)?)
@@ -61,7 +61,7 @@ impl KnownSources {
     }
 
     /// Returns the sources in the order of the options, if all of them are known.
-    pub(crate) fn listings(&self, options: &FeedOptions) -> Option<Vec<(Listing, Description)>> {
+    pub fn listings(&self, options: &FeedOptions) -> Option<Vec<(Listing, Description)>> {
         let mut listings = Vec::new();
         for market in &options.markets {
             for symbol in &market.symbols {
@@ -78,7 +78,7 @@ impl KnownSources {
     }
 
     /// Whether this local symbol had another source `before`.
-    pub(crate) fn has_replaced(&self, before: &KnownSources, local_symbol: &str) -> bool {
+    pub fn has_replaced(&self, before: &KnownSources, local_symbol: &str) -> bool {
         let [now, earlier] = [self, before].map(|known| {
             known
                 .sources

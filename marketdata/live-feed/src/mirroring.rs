@@ -16,7 +16,7 @@ use protocol::mirror::SourceMessage;
 use protocol::{FeedEvent, Stamp};
 use tracing::info;
 
-use super::venues::{Venues, is_symbol};
+use crate::venues::{Venues, is_symbol, symbols_of};
 
 /// The `VENUE:SYMBOL` of a `--mirror`, without its local name.
 pub(crate) fn source_of(flag: &str) -> &str {
@@ -24,7 +24,7 @@ pub(crate) fn source_of(flag: &str) -> &str {
 }
 
 /// Adds the sources to the feed, and returns the options for requests about them alone.
-pub(crate) fn add_sources(flags: &[String], settings: &mut FeedSettings) -> Result<FeedOptions> {
+pub fn add_sources(flags: &[String], settings: &mut FeedSettings) -> Result<FeedOptions> {
     let sources = Vec::from_iter(flags.iter().map(|flag| source_of(flag).to_owned()));
     for source in &sources {
         let is_good = |(venue, symbol)| VENUE_NAMES.contains(&venue) && is_symbol(symbol);
@@ -37,20 +37,16 @@ pub(crate) fn add_sources(flags: &[String], settings: &mut FeedSettings) -> Resu
     settings.sources.extend_from_slice(&sources);
     let all = Venues::configured(settings);
     let mut options = all.options().context("[feed]")?;
-    let mirrored = Venues { symbols: sources, ..all };
-    for (market, venue) in options.markets.iter_mut().zip(&mirrored.venues) {
-        market.symbols = mirrored.symbols_of(venue);
+    for (market, venue) in options.markets.iter_mut().zip(&all.names) {
+        market.symbols = symbols_of(venue, &sources);
     }
     Ok(options)
 }
 
 /// Fetches the listings of the sources from their venues.
-pub(crate) fn listings(
-    sources: &[String],
-    options: &FeedOptions,
-) -> Result<Vec<(Listing, Description)>> {
+pub fn listings(sources: &[String], options: &FeedOptions) -> Result<Vec<(Listing, Description)>> {
     // Only a real venue can take a while.
-    if options.markets.iter().any(|market| super::generated::api_of(market.venue.name()).is_none())
+    if options.markets.iter().any(|market| crate::generated::api_of(market.venue.name()).is_none())
     {
         info!("asking for the filters of {}", sources.join(", "));
     }
@@ -62,7 +58,7 @@ pub(crate) fn listings(
 
 /// Rejects a market whose sizes are in the quote asset, because a mirror would offer them as coins. `live` has the
 /// settings of the feed, unless the market is recorded.
-pub(crate) fn check_size_unit(listing: &Listing, live: Option<&FeedSettings>) -> Result<()> {
+pub fn check_size_unit(listing: &Listing, live: Option<&FeedSettings>) -> Result<()> {
     let name = listing.name();
     // A recording shows the version only in the symbol.
     let is_v3 = listing.symbol.ends_with("_CM")
@@ -76,23 +72,23 @@ pub(crate) fn check_size_unit(listing: &Listing, live: Option<&FeedSettings>) ->
 }
 
 /// Converts feed events into market updates for the mirrors. Dropping it suspends the mirrors.
-pub(crate) struct MirrorFeed {
+pub struct MirrorFeed {
     stepper: Normalizer,
     updates: Vec<MarketUpdate>,
     live: LiveMirrors,
 }
 
 impl MirrorFeed {
-    pub(crate) fn new(listings: Vec<Listing>, live: LiveMirrors) -> MirrorFeed {
+    pub fn new(listings: Vec<Listing>, live: LiveMirrors) -> MirrorFeed {
         MirrorFeed { stepper: Normalizer::new(listings), updates: Vec::new(), live }
     }
 
     /// Sets the time after which the middle of the book replaces a mark price that has had no successor.
-    pub(super) fn set_mark_timeout(&mut self, timeout_ns: u64) {
+    pub(crate) fn set_mark_timeout(&mut self, timeout_ns: u64) {
         self.stepper.mark_valid_ns = timeout_ns;
     }
 
-    pub(super) fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<()> {
+    pub(crate) fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<()> {
         self.stepper.changes(receive_ns, changes, &mut self.updates);
         self.send(receive_ns, |update| {
             let event_ns = changes.iter().rev().find_map(|change| match change {
@@ -105,12 +101,12 @@ impl MirrorFeed {
         })
     }
 
-    pub(super) fn trade(&mut self, trade: &Trade) -> Result<()> {
+    pub(crate) fn trade(&mut self, trade: &Trade) -> Result<()> {
         self.stepper.trade(trade, &mut self.updates);
         self.send(trade.receive_ns, |_| SourceMessage { id: trade.id, time: Stamp(trade.event_ns) })
     }
 
-    pub(super) fn mark(&mut self, mark: &Mark) -> Result<()> {
+    pub(crate) fn mark(&mut self, mark: &Mark) -> Result<()> {
         self.stepper.mark(mark, &mut self.updates);
         self.send(mark.receive_ns, |_| SourceMessage::default())
     }

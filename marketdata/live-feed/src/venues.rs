@@ -2,13 +2,12 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use clap::Args;
+use cli_support::Signals;
 use cli_support::escaped::Escaped;
 use config::local::FeedSettings;
 use feed::adapter::Symbol;
@@ -20,121 +19,68 @@ use feed::shell::venues::{VENUE_NAMES, VenueSettings, venue};
 use feed::shell::{FeedOptions, Listener, Market};
 use marketdata::FEED_SOURCES_MAX;
 
-use cli_support::Signals;
-
-use super::generated;
+use crate::generated;
 
 /// How often the loop checks whether it has to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Which venues, and how they are reached.
-#[derive(Debug, Clone, Args)]
+#[derive(Debug, Clone, Default)]
 pub struct Venues {
-    /// Venue of the symbols that name none; may be repeated
-    #[arg(long = "venue", value_name = "VENUE", hide = true)]
-    pub(super) venues: Vec<String>,
-    /// Book to follow, as in binance:BTCUSDT; may be repeated. The venues are binance, binance-us, binance-usdm, bitget,
-    /// bitget-usdt-futures, bitget-coin-futures, bitget-usdc-futures, and without a network generated-a and generated-b
-    #[arg(long = "symbol", value_name = "VENUE:SYMBOL", required = true)]
-    pub(super) symbols: Vec<String>,
-    /// WebSocket URL of the venue, `ws://…` or `wss://…`; with several venues, `VENUE=URL`
-    #[arg(long, value_name = "URL")]
-    pub(super) ws_url: Vec<String>,
-    /// REST URL of the venue, `http://…` or `https://…`; with several venues, `VENUE=URL`
-    #[arg(long, value_name = "URL")]
-    pub(super) rest_url: Vec<String>,
-    /// HTTP proxy (CONNECT), as `http://[user:password@]host:port`; default: `HTTPS_PROXY`
-    #[arg(long, value_name = "URL")]
-    pub(super) proxy: Option<String>,
-    /// PEM file with additional trusted certificates
-    #[arg(long, value_name = "FILE")]
-    pub(super) certificates: Option<PathBuf>,
-    /// Binance: price levels per side to request in a depth snapshot
-    #[arg(long, value_name = "LEVELS")]
-    pub(super) snapshot_levels: Option<u32>,
-    /// Price levels to keep per side; 0 keeps all that the venue sends
-    #[arg(long, value_name = "LEVELS")]
-    pub(super) levels_max: Option<usize>,
-    /// Data that is delayed by more than this many milliseconds is stale
-    #[arg(long, value_name = "MS", default_value_t = 2_000)]
-    #[arg(value_parser = clap::value_parser!(u64).range(500..=3_600_000))]
-    pub(super) delay_max_ms: u64,
-    /// Bitget: API version, v2 or v3
-    #[arg(long, value_name = "VERSION")]
-    pub(super) bitget_version: Option<String>,
-    /// Bitget: depth channel, one of books, books1, books5, books15 (v2 only), books50 (v3 only)
-    #[arg(long, value_name = "CHANNEL")]
-    pub(super) bitget_channel: Option<String>,
-    /// Stop after this many seconds; default: run until interrupted
-    #[arg(long)]
-    pub(super) seconds: Option<u64>,
-    /// Whole snapshots are asked for so often, needed or not; 0: only when needed
-    #[arg(skip)]
-    pub(super) refresh_ns: u64,
-    /// Orders trade against the books
-    #[arg(skip)]
-    pub(super) is_traded: bool,
+    /// The venues of the sources that name none. If it is empty, each source must name its own.
+    pub names: Vec<String>,
+    pub settings: FeedSettings,
+    pub snapshot_levels: Option<u32>,
+    /// The interval of whole snapshots. With 0 they are requested only when needed.
+    pub refresh_ns: u64,
 }
 
 impl Venues {
     /// As `[feed]` of the configuration has it.
-    pub(super) fn configured(settings: &FeedSettings) -> Venues {
-        let venues = venues_in(&settings.sources);
+    pub(crate) fn configured(settings: &FeedSettings) -> Venues {
+        let names = venues_in(&settings.sources);
         // A configuration may have the addresses of venues that this run does not use.
-        let is_used = |url: &&String| venues.iter().any(|it| url.starts_with(&format!("{it}=")));
-        let [ws_url, rest_url] = [&settings.ws_urls, &settings.rest_urls]
-            .map(|urls| urls.iter().filter(is_used).cloned().collect());
-        Venues {
-            venues,
-            symbols: settings.sources.clone(),
-            ws_url,
-            rest_url,
-            delay_max_ms: settings.delay_max_ms,
-            proxy: settings.proxy.clone(),
-            certificates: settings.certificates.clone(),
-            snapshot_levels: None,
-            levels_max: Some(settings.levels_max),
-            bitget_version: settings.bitget_version.clone(),
-            bitget_channel: settings.bitget_channel.clone(),
-            seconds: None,
-            refresh_ns: 0,
-            is_traded: false,
-        }
+        let is_used = |url: &String| names.iter().any(|name| url.starts_with(&format!("{name}=")));
+        let mut settings = settings.clone();
+        settings.ws_urls.retain(is_used);
+        settings.rest_urls.retain(is_used);
+        Venues { names, settings, ..Venues::default() }
     }
 
-    pub(super) fn options(&self) -> Result<FeedOptions> {
-        if self.venues.is_empty() && !self.symbols.is_empty() {
-            if let Some(symbol) = self.symbols.iter().find(|symbol| !symbol.contains(':')) {
+    pub fn options(&self) -> Result<FeedOptions> {
+        if self.names.is_empty() && !self.settings.sources.is_empty() {
+            if let Some(symbol) = self.settings.sources.iter().find(|symbol| !symbol.contains(':'))
+            {
                 bail!("--symbol {0}: add its venue, as in binance:{0}", Escaped(symbol));
             }
-            return Venues { venues: venues_in(&self.symbols), ..self.clone() }.options();
+            return Venues { names: venues_in(&self.settings.sources), ..self.clone() }.options();
         }
-        for name in &self.venues {
+        for name in &self.names {
             let known = VENUE_NAMES.contains(&name.as_str());
             ensure!(known, "the venue {name} is none of {}", VENUE_NAMES.join(", "));
         }
-        let (ws_urls, rest_urls) =
-            (self.of_venues("ws-url", &self.ws_url)?, self.of_venues("rest-url", &self.rest_url)?);
+        let ws_urls = self.of_venues("ws-url", &self.settings.ws_urls)?;
+        let rest_urls = self.of_venues("rest-url", &self.settings.rest_urls)?;
         self.check_symbols()?;
-        let generated = self.venues.iter().filter(|name| generated::api_of(name).is_some()).count();
+        let generated = self.names.iter().filter(|name| generated::api_of(name).is_some()).count();
         ensure!(
-            generated == 0 || generated == self.venues.len(),
+            generated == 0 || generated == self.names.len(),
             "generated prices would enter the consolidated book of real venues: follow only one of the two kinds"
         );
         let mut markets = Vec::new();
-        for (at, name) in self.venues.iter().enumerate() {
-            ensure!(!self.venues[..at].contains(name), "--venue {name} is given twice");
-            let symbols = self.symbols_of(name);
+        for (at, name) in self.names.iter().enumerate() {
+            ensure!(!self.names[..at].contains(name), "--venue {name} is given twice");
+            let symbols = symbols_of(name, &self.settings.sources);
             let mut settings = VenueSettings {
                 // A recording keeps all levels of its snapshots.
-                levels_kept: if self.refresh_ns > 0 { 0 } else { self.session().depth_max },
+                levels_kept: if self.refresh_ns > 0 { 0 } else { self.settings.levels_max },
                 has_quotes: self.refresh_ns > 0,
                 books: symbols.len(),
                 ws_url: ws_urls.get(name.as_str()).cloned(),
                 rest_url: rest_urls.get(name.as_str()).cloned(),
                 snapshot_levels: self.snapshot_levels,
-                version: self.bitget_version.clone(),
-                channel: self.bitget_channel.clone(),
+                version: self.settings.bitget_version.clone(),
+                channel: self.settings.bitget_channel.clone(),
             };
             if let Some(api) = generated::api_of(name) {
                 generated::add_addresses(api, &mut settings)?;
@@ -149,10 +95,14 @@ impl Venues {
         );
         Ok(FeedOptions {
             markets,
-            session: self.session(),
+            session: SessionOptions {
+                depth_max: self.settings.levels_max,
+                refresh_ns: self.refresh_ns,
+                ..SessionOptions::live(self.settings.delay_max_ms * protocol::MILLISECOND_NS)
+            },
             net: NetOptions {
-                proxy: self.proxy.clone().filter(|_| generated == 0),
-                certificates: self.certificates.clone(),
+                proxy: self.settings.proxy.clone().filter(|_| generated == 0),
+                certificates: self.settings.certificates.clone(),
             },
             http: HttpOptions::default(),
             backoff: feed::shell::backoff::BackoffOptions::default(),
@@ -160,35 +110,10 @@ impl Venues {
         })
     }
 
-    pub(super) fn session(&self) -> SessionOptions {
-        let default = SessionOptions::live(self.delay_max_ms * protocol::MILLISECOND_NS);
-        SessionOptions {
-            depth_max: self.levels_max.unwrap_or(default.depth_max),
-            refresh_ns: self.refresh_ns,
-            is_traded: self.is_traded,
-            ..default
-        }
-    }
-
-    pub(super) fn symbols_of(&self, venue: &str) -> Vec<String> {
-        let mut symbols: Vec<String> = Vec::new();
-        for text in &self.symbols {
-            let (of, symbol) = match text.split_once(':') {
-                Some((of, symbol)) => (Some(of), symbol),
-                None => (None, text.as_str()),
-            };
-            let symbol = symbol.to_ascii_uppercase();
-            if of.is_none_or(|of| of == venue) && !symbols.contains(&symbol) {
-                symbols.push(symbol);
-            }
-        }
-        symbols
-    }
-
     fn check_symbols(&self) -> Result<()> {
-        for text in &self.symbols {
+        for text in &self.settings.sources {
             let (of, symbol) = text.split_once(':').unwrap_or(("", text));
-            let known = of.is_empty() || self.venues.iter().any(|it| it == of);
+            let known = of.is_empty() || self.names.iter().any(|it| it == of);
             let shown = Escaped(text);
             ensure!(known, "--symbol {shown}: there is no --venue {of}");
             ensure!(
@@ -208,12 +133,12 @@ impl Venues {
     fn of_venues(&self, option: &str, given: &[String]) -> Result<BTreeMap<&str, String>> {
         let mut urls = BTreeMap::new();
         for text in given {
-            let (name, url) = match (text.split_once('='), self.venues.as_slice()) {
+            let (name, url) = match (text.split_once('='), self.names.as_slice()) {
                 (Some((name, url)), _) if VENUE_NAMES.contains(&name) => (name, url),
                 (_, [only]) => (only.as_str(), text.as_str()),
                 _ => bail!("--{option} {text}: say of which venue, as VENUE=URL"),
             };
-            let known = self.venues.iter().find(|it| *it == name);
+            let known = self.names.iter().find(|it| *it == name);
             let known = known
                 .with_context(|| format!("--{option} {text}: no symbol is of the venue {name}"))?;
             ensure!(url.contains("://"), "--{option} {text} is no URL");
@@ -223,6 +148,19 @@ impl Venues {
         }
         Ok(urls)
     }
+}
+
+/// Returns each symbol of this venue once. A source without a venue is of all.
+pub(crate) fn symbols_of(venue: &str, sources: &[String]) -> Vec<String> {
+    let mut symbols = Vec::new();
+    for source in sources {
+        let (of, symbol) = source.split_once(':').unwrap_or((venue, source));
+        let symbol = symbol.to_ascii_uppercase();
+        if of == venue && !symbols.contains(&symbol) {
+            symbols.push(symbol);
+        }
+    }
+    symbols
 }
 
 /// Returns each venue of these `VENUE:SYMBOL` once, in their order.
@@ -237,7 +175,7 @@ fn venues_in(sources: &[String]) -> Vec<String> {
 }
 
 /// Accepts letters of any script and digits, but nothing that separates words, symbols or parts of a URL.
-pub(super) fn is_symbol(text: &str) -> bool {
+pub(crate) fn is_symbol(text: &str) -> bool {
     let is_good = |it: char| match it.is_ascii() {
         true => it.is_ascii_alphanumeric() || "-_.".contains(it),
         false => !it.is_whitespace() && Escaped(it.encode_utf8(&mut [0; 4])).is_plain(),
@@ -246,13 +184,13 @@ pub(super) fn is_symbol(text: &str) -> bool {
 }
 
 /// Runs the feed into the listener until a stop signal or the time limit. Returns the listener.
-pub(super) fn run<L: Listener + 'static>(
-    venues: &Venues,
+pub fn run<L: Listener + 'static>(
+    options: FeedOptions,
+    seconds: Option<u64>,
     listener: L,
     signals: &Signals,
 ) -> Result<L> {
-    let options = venues.options()?;
-    let until = venues.seconds.map(|it| Instant::now() + Duration::from_secs(it));
+    let until = seconds.map(|seconds| Instant::now() + Duration::from_secs(seconds));
     let listener = Rc::new(RefCell::new(listener));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let shared: Rc<RefCell<dyn Listener>> = Rc::<RefCell<L>>::clone(&listener);

@@ -2,64 +2,48 @@
 
 use std::collections::BTreeMap;
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
-use clap::Args;
+use anyhow::{Context, Result};
 use cli_support::Signals;
 use cli_support::escaped::Escaped;
 use feed::shell::record::{RecordOptions, Recorder, RecordingLine};
 use feed::shell::tape::BackgroundRecorder;
 use feed::shell::{Failure, Listener};
+use live_feed::generated;
+use live_feed::venues::{Venues, run};
 use protocol::FeedEvent;
 use protocol::feed::{FeedReason, FeedState};
 use tracing::{info, warn};
 
-use super::generated;
-use super::venues::{Venues, run};
-
 /// The interval between progress lines.
 const PROGRESS_INTERVAL_NS: u64 = 10 * 1_000_000_000;
-const MIB: u64 = 1 << 20;
+pub const MIB: u64 = 1 << 20;
 /// A recording can be read from any of its snapshots, even if the earlier files were deleted.
 const SNAPSHOT_EVERY_NS: u64 = 600 * 1_000_000_000;
 
-#[derive(Debug, Args)]
-pub struct Record {
-    #[command(flatten)]
-    pub venues: Venues,
-    /// Output file (gzip); further files are numbered: a.gz, a.2.gz, a.3.gz
-    #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
-    /// Start a new file after this many MiB
-    #[arg(long, value_name = "MIB", default_value_t = 256, value_parser = clap::value_parser!(u64).range(1..=1 << 20))]
-    pub file_mib: u64,
-    /// Maximum size of all files in MiB; the oldest ones are deleted
-    #[arg(long, value_name = "MIB", default_value_t = 8_192, value_parser = clap::value_parser!(u64).range(2..=1 << 30))]
-    pub total_mib: u64,
-}
-
 /// Records until a stop signal. Returns false if some messages were not written.
-pub fn record(args: &Record, signals: &Signals, out: &mut impl Write) -> Result<bool> {
-    let (file_bytes_max, total_bytes_max) = (args.file_mib * MIB, args.total_mib * MIB);
-    ensure!(total_bytes_max >= 2 * file_bytes_max, "--total-mib is to have room for two files");
-    // Validate the options before a file is created.
-    let feed = args.venues.options()?;
-    let venues = Venues { refresh_ns: SNAPSHOT_EVERY_NS, ..args.venues.clone() };
-    let options = RecordOptions { file_bytes_max, total_bytes_max };
+pub fn record(
+    venues: Venues,
+    seconds: Option<u64>,
+    path: &Path,
+    options: RecordOptions,
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<bool> {
+    let feed = Venues { refresh_ns: SNAPSHOT_EVERY_NS, ..venues }.options()?;
+    let cannot_write = || format!("cannot write {}", path.display());
     let is_generated =
         feed.markets.iter().all(|market| generated::api_of(market.venue.name()).is_some());
-    if let Some(seconds) = args.venues.seconds.filter(|_| is_generated) {
-        let cannot_write = || format!("cannot write {}", args.out.display());
-        let mut recorder = Recorder::create(&args.out, options).with_context(cannot_write)?;
+    if let Some(seconds) = seconds.filter(|_| is_generated) {
+        let mut recorder = Recorder::create(path, options).with_context(cannot_write)?;
         let path = recorder.path().to_owned();
         let written = generated::record(&feed, seconds, &mut recorder, signals);
         recorder.finish().with_context(cannot_write)?;
         writeln!(out, "{} generated messages of {seconds} s are in {}", written?, path.display())?;
         return Ok(true);
     }
-    let tape = BackgroundRecorder::create(&args.out, options)
-        .with_context(|| format!("cannot write {}", args.out.display()))?;
+    let tape = BackgroundRecorder::create(path, options).with_context(cannot_write)?;
     let listener = RecordingListener {
         tape,
         counts: Counts::default(),
@@ -67,9 +51,9 @@ pub fn record(args: &Record, signals: &Signals, out: &mut impl Write) -> Result<
         names: BTreeMap::new(),
         logged: BTreeMap::new(),
     };
-    let RecordingListener { tape, counts, .. } = run(&venues, listener, signals)?;
+    let RecordingListener { tape, counts, .. } = run(feed, seconds, listener, signals)?;
     let lost = tape.lost_count();
-    tape.finish().with_context(|| format!("cannot write {}", args.out.display()))?;
+    tape.finish().with_context(cannot_write)?;
     let Counts { messages, bytes, responses, opened } = counts;
     writeln!(
         out,

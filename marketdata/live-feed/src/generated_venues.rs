@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use config::generated::Generated;
+use feed::shell::clock::now_ns;
 use generator::PricePath;
 use marketdata::Market;
 use markets::price_models::{ExistingModels, in_current_series};
@@ -12,11 +13,11 @@ use node::venue::VenueState;
 use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Stamp};
 
-use crate::feed::generated::{FOLLOWED_PRICES, api_of};
-use crate::feed::mirroring::source_of;
+use crate::generated::{FOLLOWED_PRICES, api_of};
+use crate::mirroring::source_of;
 
 #[derive(Clone)]
-pub(crate) struct GeneratedVenues {
+pub struct GeneratedVenues {
     /// The symbols that are read, as the venues define them.
     symbols: Vec<InstrumentDefinition>,
     generated: Generated,
@@ -27,7 +28,7 @@ pub(crate) struct GeneratedVenues {
 impl GeneratedVenues {
     /// Returns `None` unless one of these `VENUE:SYMBOL` is at a generated venue. A mirror reads its first prices
     /// before the exchange starts, so they come from the data folder.
-    pub(crate) fn of<'a>(
+    pub fn of<'a>(
         books: impl Iterator<Item = &'a String>,
         generated: Generated,
         data: &Path,
@@ -52,7 +53,7 @@ impl GeneratedVenues {
     }
 
     /// Call it periodically, so that the venues follow a move too.
-    pub(crate) fn follow_views(&mut self, market: &Market) {
+    pub fn follow_views(&mut self, market: &Market) {
         let models = market.all_instruments().filter_map(|instrument| {
             Some((&instrument.definition, instrument.price_model.as_ref()?.model))
         });
@@ -64,7 +65,7 @@ impl GeneratedVenues {
     }
 
     fn follow(&self, models: &[(&InstrumentDefinition, PriceModel)]) {
-        let now = node_link::now();
+        let now = Stamp(now_ns());
         let own = BTreeMap::from_iter(models.iter().map(|(own, model)| (own.symbol, *model)));
         let existing = ExistingModels::of(models.iter().copied(), now);
         for definition in &self.symbols {

@@ -23,7 +23,7 @@ const HEADINGS: [&str; 17] = [
 const TEXT_COLUMNS: usize = 4;
 
 /// All books and the latest notes, for a person.
-pub(super) fn table(feeds: &Feeds, notes: &VecDeque<String>, now_ns: u64) -> String {
+pub(crate) fn table(feeds: &Feeds, notes: &VecDeque<String>, now_ns: u64) -> String {
     let mut rows = vec![HEADINGS.map(str::to_owned)];
     rows.extend(feeds.sources().map(row));
     let mut widths = [0; HEADINGS.len()];
@@ -107,7 +107,7 @@ fn synced(source: &FeedSource) -> Option<&FeedBook> {
 }
 
 /// One book as JSON, as in `GET /feed/v1/status`. Exact numbers are strings, and times are in milliseconds.
-pub(super) fn status(source: &FeedSource, now_ns: u64) -> Value {
+pub(crate) fn status(source: &FeedSource, now_ns: u64) -> Value {
     let definition = source.definition();
     let (price_scale, quantity_scale) = (definition.price_scale, definition.quantity_scale);
     let book = source.book();
@@ -162,7 +162,7 @@ fn lagged(source: &FeedSource) -> Option<&FeedStatusChanged> {
     source.status().filter(|status| status.messages > 0)
 }
 
-pub(super) fn note(source: Option<&FeedSource>, note: &str, now_ns: u64) -> Value {
+pub(crate) fn note(source: Option<&FeedSource>, note: &str, now_ns: u64) -> Value {
     let (venue, symbol) = match source {
         Some(source) => (Some(source.definition().venue.as_str()), Some(source.symbol())),
         None => (None, None),
@@ -170,7 +170,7 @@ pub(super) fn note(source: Option<&FeedSource>, note: &str, now_ns: u64) -> Valu
     json!({ "type": "note", "time": now_ns / MILLISECOND_NS, "venue": venue, "symbol": symbol, "text": note })
 }
 
-pub(super) fn note_line(source: Option<&FeedSource>, note: &str, now_ns: u64) -> String {
+pub(crate) fn note_line(source: Option<&FeedSource>, note: &str, now_ns: u64) -> String {
     let note = Escaped(note);
     match source {
         Some(source) => format!("{} {}: {note}", clock(now_ns), name(source)),

@@ -2,20 +2,19 @@
 
 use std::collections::VecDeque;
 use std::io::{IsTerminal, Write, stdout};
-use std::path::PathBuf;
+use std::path::Path;
 
 use anyhow::{Context, Result};
-use clap::Args;
 use cli_support::Signals;
 use feed::log::{FeedLog, FeedLogOptions};
 use feed::shell::clock::now_ns;
-use feed::shell::{Failure, Listener};
+use feed::shell::{Failure, FeedOptions, Listener};
+use live_feed::venues::run;
 use marketdata::Feeds;
 use protocol::{FeedEvent, MILLISECOND_NS, Stamp};
 use tracing::warn;
 
-use super::table;
-use super::venues::{Venues, run};
+use crate::table;
 
 /// The number of notes shown below the table.
 const NOTES_MAX: usize = 6;
@@ -28,26 +27,16 @@ const HOME: &str = "\x1b[H\x1b[J";
 const ENTER: &str = "\x1b[?1049h\x1b[?25l";
 const LEAVE: &str = "\x1b[?25h\x1b[?1049l";
 
-#[derive(Debug, Args)]
-pub struct Watch {
-    #[command(flatten)]
-    pub venues: Venues,
-    /// Print JSON, one line per order book or status message
-    #[arg(long)]
-    pub json: bool,
-    /// Refresh interval in milliseconds; default: 500 on a terminal, otherwise 1000
-    #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(10..=3_600_000))]
-    pub interval_ms: Option<u64>,
-    /// Also write the books to DIR/feed, for the gateways of that data folder
-    #[arg(long, value_name = "DIR")]
-    pub data: Option<PathBuf>,
-}
-
-/// Watches until a stop signal.
-pub fn watch(args: &Watch, signals: &Signals) -> Result<()> {
-    // Validate the options before a log is created.
-    args.venues.options()?;
-    let log = match &args.data {
+/// Watches until a stop signal, or for `seconds`. With `data`, it also writes the feed's log there.
+pub fn watch(
+    options: FeedOptions,
+    seconds: Option<u64>,
+    is_json: bool,
+    interval_ms: Option<u64>,
+    data: Option<&Path>,
+    signals: &Signals,
+) -> Result<()> {
+    let log = match data {
         Some(data) => Some(
             FeedLog::open(data, &FeedLogOptions::default(), now_ns())
                 .with_context(|| format!("cannot write the feed's log in {}", data.display()))?,
@@ -57,7 +46,7 @@ pub fn watch(args: &Watch, signals: &Signals) -> Result<()> {
     if let Some(why) = log.as_ref().and_then(FeedLog::discarded) {
         warn!("the feed's log was damaged and is begun anew: {why}");
     }
-    let mode = match (args.json, stdout().is_terminal()) {
+    let mode = match (is_json, stdout().is_terminal()) {
         (true, _) => OutputMode::Json,
         (false, true) => OutputMode::Live,
         (false, false) => OutputMode::Table,
@@ -66,12 +55,12 @@ pub fn watch(args: &Watch, signals: &Signals) -> Result<()> {
         OutputMode::Live => TERMINAL_EVERY_MS,
         OutputMode::Json | OutputMode::Table => LINES_EVERY_MS,
     };
-    let every_ns = args.interval_ms.unwrap_or(every_ms) * MILLISECOND_NS;
+    let every_ns = interval_ms.unwrap_or(every_ms) * MILLISECOND_NS;
     let notes = VecDeque::new();
     let listener =
         WatchListener { mode, every_ns, shown_ns: now_ns(), feeds: Feeds::new(), notes, log };
     let screen = Screen::enter(mode)?;
-    let ended = run(&args.venues, listener, signals);
+    let ended = run(options, seconds, listener, signals);
     drop(screen);
     let listener = ended?;
     // The last state stays on the terminal.

@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Starts the download, and if the venues are reachable waits for the recent candles. `pasts` gets the index of a
 /// listing with each new state of its history. `listings` must be in the order of the options.
-pub(crate) fn download(
+pub fn download(
     options: FeedOptions,
     listings: Vec<Listing>,
     (status, pasts): (Arc<MirrorStatus>, Sender<(usize, CandleState)>),

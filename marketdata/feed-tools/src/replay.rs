@@ -1,11 +1,10 @@
-//! `outcry feed replay`, which can write the signals of any recorded book to a file.
+//! `outcry feed replay --out`: writes the signals of any recorded book to a file.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
-use clap::Args;
 use cli_support::Signals;
 use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use cli_support::escaped::Escaped;
@@ -14,58 +13,41 @@ use mirror::{RecordedSource, has_recorded_book};
 use recordings::Recording;
 use recordings::captures::feeds;
 
-use super::export::{Export, RowOptions, Table, format_of};
+use crate::export::{Export, RowOptions, Table, format_of};
 
 const NO_BOOK: &str =
     "the files have neither an order book nor quotes: record a book with `outcry feed record`";
 
-#[derive(Debug, Args)]
-#[group(skip)]
-pub struct Replay {
-    #[command(flatten)]
-    recordings: feeds::Replay,
-    /// Write a row with the best prices and the signals of each update to this .csv or .parquet file
-    #[arg(long, value_name = "FILE")]
-    out: Option<PathBuf>,
-    #[command(flatten)]
-    rows: RowOptions,
-    /// Also write the venue's trades, to this .csv or .parquet file
-    #[arg(long, value_name = "FILE", requires = "out")]
-    trades: Option<PathBuf>,
-    /// Symbols to read from the files. A single one also names files that have none
-    #[arg(long, alias = "symbol", value_delimiter = ',', requires = "out", conflicts_with_all = ["expect", "market"])]
-    symbols: Vec<String>,
-    /// Time zone of times that have none, as in America/New_York or +03:00; default: UTC
-    #[arg(long, value_name = "ZONE", allow_hyphen_values = true, requires = "out")]
-    timezone: Option<recordings::Zone>,
-    /// Whether a date such as 01/02/2024 has the day or the month first; default: inferred from the files
-    #[arg(long, value_name = "dmy|mdy", requires = "out")]
-    date_order: Option<recordings::DateOrder>,
-    /// Kind and columns of tables, as in trades,time=ts,price=px,quantity=#3; may be repeated; default: recognized
-    #[arg(long, value_name = "KIND,ROLE=COLUMN,…", requires = "out")]
-    table: Vec<recordings::TableStatement>,
+/// Recordings, and how to read those that are no raw messages.
+pub struct Input<'a> {
+    pub recordings: &'a feeds::Replay,
+    pub options: recordings::Options,
 }
 
-/// Returns `Ok(false)` if something is not as expected.
-pub fn replay(args: &Replay, signals: &Signals, out: &mut dyn Write) -> Result<bool> {
-    let Some(path) = &args.out else {
-        return feeds::replay(&args.recordings, &mut |_, _| Ok(()), signals, out);
-    };
-    let paths = || args.out.iter().chain(&args.trades);
-    paths().try_for_each(|path| args.check_output(path))?;
-    let trades_path = args.trades.as_ref().map(std::path::absolute).transpose()?;
+/// Writes the books to `path`, and the trades to `trades`. Returns false if something is not as expected.
+pub fn write_tables(
+    input: &Input<'_>,
+    path: &Path,
+    trades: Option<&Path>,
+    rows: RowOptions,
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<bool> {
+    let paths = || std::iter::once(path).chain(trades);
+    paths().try_for_each(|path| input.check_output(path))?;
+    let trades_path = trades.map(std::path::absolute).transpose()?;
     ensure!(
         trades_path != Some(std::path::absolute(path)?),
         "--out and --trades name one file: choose two names"
     );
     let written = write_atomically(path, DEFAULT_MODE, |file| {
-        let books = Table::of_books(path, file, &args.rows)?;
-        let Some(path) = &args.trades else {
-            return args.export(Export::new(books, None, args.rows), signals, out);
+        let books = Table::of_books(path, file, &rows)?;
+        let Some(path) = trades else {
+            return input.export(Export::new(books, None, rows), signals, out);
         };
         let written = write_atomically(path, DEFAULT_MODE, |file| {
-            args.export(
-                Export::new(books, Some(Table::of_trades(path, file)?), args.rows),
+            input.export(
+                Export::new(books, Some(Table::of_trades(path, file)?), rows),
                 signals,
                 out,
             )
@@ -80,7 +62,7 @@ pub fn replay(args: &Replay, signals: &Signals, out: &mut dyn Write) -> Result<b
     Ok(is_expected)
 }
 
-impl Replay {
+impl Input<'_> {
     fn check_output(&self, path: &Path) -> Result<()> {
         format_of(path)?;
         let Ok(existing) = path.canonicalize() else { return Ok(()) };
@@ -101,11 +83,12 @@ impl Replay {
         signals: &Signals,
         out: &mut dyn Write,
     ) -> Result<(bool, [u64; 2])> {
-        let is_raw =
-            self.symbols.is_empty() && self.table.is_empty() && self.recordings.has_raw_messages();
+        let is_raw = self.options.symbols.is_empty()
+            && self.options.tables.is_empty()
+            && self.recordings.has_raw_messages();
         let is_expected = if is_raw {
             feeds::replay(
-                &self.recordings,
+                self.recordings,
                 &mut |event, now| export.apply(event, now),
                 signals,
                 out,
@@ -129,14 +112,7 @@ impl Replay {
         signals: &Signals,
         out: &mut dyn Write,
     ) -> Result<()> {
-        let options = recordings::Options {
-            symbols: self.symbols.clone(),
-            timezone: self.timezone.clone(),
-            date_order: self.date_order,
-            tables: self.table.clone(),
-            ..recordings::Options::default()
-        };
-        let recording = Recording::open(&self.recordings.files, &options)?;
+        let recording = Recording::open(&self.recordings.files, &self.options)?;
         ensure!(recording.listings().iter().any(has_recorded_book), NO_BOOK);
         recording
             .warnings()

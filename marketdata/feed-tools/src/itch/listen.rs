@@ -6,14 +6,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
-use cli_support::open::Variables;
 use itch::receiver::{Addresses, Delivery, Listener};
 use tracing::{info, warn};
 
-use super::args::Listen;
-use super::{addresses, print};
-use crate::contact::running_at;
-use crate::which_exchange::{Purpose, Role, choose};
+use super::print::{self, Output};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Heartbeats come every second, so this much silence gets a warning.
@@ -22,18 +18,23 @@ const SILENCE: Duration = Duration::from_secs(5);
 const GAP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns whether the book is complete at the end.
-pub(super) fn listen(args: &Listen, signals: &Signals, out: &mut dyn Write) -> Result<bool> {
-    let addresses = Addresses { interface: args.interface, ..find_addresses(args)? };
+pub fn listen(
+    addresses: Addresses,
+    duration: Duration,
+    drop_percent: u8,
+    output: &Output,
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<bool> {
     let groups: Vec<_> = addresses.groups.iter().map(ToString::to_string).collect();
     let lines = format!("{} on {}", groups.join(" and "), addresses.interface);
     let listener = Listener::open(addresses);
     let mut listener = listener.with_context(|| {
         format!("cannot join {lines}; --interface must be an address of this machine")
     })?;
-    listener.simulate_loss(args.drop_percent, 1);
-    let mut receiver = Receiver { args, listener, out, last_failure: String::new() };
-    let (began, duration) =
-        (Instant::now(), args.seconds.map_or(Duration::MAX, |it| Duration::from_secs(it.into())));
+    listener.simulate_loss(drop_percent, 1);
+    let mut receiver = Receiver { output, listener, out, last_failure: String::new() };
+    let began = Instant::now();
     // The packets so far, and when the last one came; no time after the warning.
     let mut heard = (0, Some(began));
     while !signals.stop.load(Ordering::Acquire) && began.elapsed() < duration {
@@ -59,54 +60,11 @@ pub(super) fn listen(args: &Listen, signals: &Signals, out: &mut dyn Write) -> R
         listener.counts().packets > 0,
         "no packet came from {lines}: does the exchange run, and with these itch.groups?"
     );
-    print::result(&listener, args, out)
-}
-
-fn find_addresses(args: &Listen) -> Result<Addresses> {
-    if let Some(group) = args.group.iter().find(|it| !it.ip().is_multicast()) {
-        anyhow::bail!(
-            "--group {group} is not a multicast group; those are 224.0.0.0 to 239.255.255.255"
-        );
-    }
-    if !args.group.is_empty() {
-        ensure!(
-            !args.requests.is_empty() || !args.snapshots.is_empty(),
-            "--group needs --snapshots or --requests, to get the orders from before the start"
-        );
-        let (groups, requests, snapshots) =
-            (args.group.clone(), args.requests.clone(), args.snapshots.clone());
-        return Ok(Addresses { groups, interface: args.interface, requests, snapshots });
-    }
-    const WATCH: Purpose = Purpose::Watch(Role::Primary);
-    let file = match &args.data {
-        Some(data) => choose(Some(data), WATCH)?.env_file(),
-        // The shell may still have the variables of an earlier demo on the same port, whose feed had other ports.
-        None if let Some((exchange, _)) =
-            std::env::var("BASE_HTTP").ok().and_then(|base| running_at(&base)) =>
-        {
-            exchange.env_file()
-        }
-        None => match addresses::read(|name| std::env::var(name).ok())? {
-            Some(addresses) => return Ok(addresses),
-            None => choose(None, WATCH)?.env_file(),
-        },
-    };
-    let variables = Variables::read(&file).with_context(|| {
-        format!(
-            "cannot read {}: name an exchange's folder with --data, or the feed with --group",
-            file.display()
-        )
-    })?;
-    addresses::read(|name| variables.get(name).map(str::to_owned))?.with_context(|| {
-        format!(
-            "the exchange of {} has no ITCH feed: start it with `itch.groups`, or a demo with --set demo.extras=itch",
-            file.display()
-        )
-    })
+    print::result(&listener, output, out)
 }
 
 struct Receiver<'a> {
-    args: &'a Listen,
+    output: &'a Output,
     listener: Listener,
     out: &'a mut dyn Write,
     /// The same failure is logged once.
@@ -115,13 +73,13 @@ struct Receiver<'a> {
 
 impl Receiver<'_> {
     fn poll(&mut self) -> Result<()> {
-        let Receiver { args, listener, out, last_failure } = self;
+        let Receiver { output, listener, out, last_failure } = self;
         let (mut written, mut failures, mut has_snapshot) = (Ok(()), Vec::new(), false);
         let polled = listener.poll(POLL_INTERVAL, &mut |delivery| match delivery {
             Delivery::Message { number, message, book, .. } => {
                 let is_wanted =
-                    args.symbol.as_ref().is_none_or(|it| book.locate(it) == Some(message.locate));
-                if is_wanted && !args.quiet && !args.json && written.is_ok() {
+                    output.symbol.as_ref().is_none_or(|it| book.locate(it) == Some(message.locate));
+                if is_wanted && !output.quiet && !output.json && written.is_ok() {
                     written = print::message(number, &message, book, out);
                 }
             }
@@ -135,7 +93,8 @@ impl Receiver<'_> {
         });
         polled.context("the feed cannot be followed")?;
         if has_snapshot {
-            args.symbol
+            output
+                .symbol
                 .iter()
                 .try_for_each(|symbol| print::locate(listener.book(), symbol).map(drop))?;
         } else if !failures.is_empty() && failures.join("; ") != *last_failure {

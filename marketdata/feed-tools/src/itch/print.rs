@@ -10,7 +10,15 @@ use protocol::{SECOND_NS, Side};
 use serde_json::{Value, json};
 use tracing::warn;
 
-use super::args::Listen;
+/// What a receiver prints.
+pub struct Output {
+    /// `None` for all symbols.
+    pub symbol: Option<String>,
+    pub levels: usize,
+    /// Only the final books.
+    pub quiet: bool,
+    pub json: bool,
+}
 
 /// Prints a message as one line. `book` is the book before it.
 pub(super) fn message(
@@ -108,15 +116,15 @@ pub(super) fn locate(book: &Book, symbol: &str) -> Result<u16> {
 }
 
 /// Prints the books and the totals. Returns false, and prints no books, if messages are missing.
-pub(super) fn result(listener: &Listener, args: &Listen, out: &mut dyn Write) -> Result<bool> {
+pub(super) fn result(listener: &Listener, output: &Output, out: &mut dyn Write) -> Result<bool> {
     let Some((session, next)) = listener.position().filter(|_| !listener.is_behind()) else {
         warn!("messages are missing, so there is no book: check --requests and --snapshots");
         return Ok(false);
     };
     let (book, counts) = (listener.book(), listener.counts());
-    let wanted = args.symbol.as_ref().map(|symbol| locate(book, symbol)).transpose()?;
+    let wanted = output.symbol.as_ref().map(|symbol| locate(book, symbol)).transpose()?;
     let symbols = book.symbols().filter(|(locate, _)| wanted.is_none_or(|it| it == *locate));
-    if args.json {
+    if output.json {
         let levels = |locate, side| -> Vec<_> {
             book.levels(locate, side)
                 .map(|(price, quantity)| [price.to_string(), quantity.to_string()])
@@ -142,8 +150,8 @@ pub(super) fn result(listener: &Listener, args: &Listen, out: &mut dyn Write) ->
     for (locate, symbol) in symbols {
         writeln!(out, "\n{} ({})", symbol.stock, state_name(symbol.state))?;
         let asks: Vec<_> =
-            book.levels(locate, Side::Sell).take(args.levels).map(|it| ("ask", it)).collect();
-        let bids = book.levels(locate, Side::Buy).take(args.levels).map(|it| ("bid", it));
+            book.levels(locate, Side::Sell).take(output.levels).map(|it| ("ask", it)).collect();
+        let bids = book.levels(locate, Side::Buy).take(output.levels).map(|it| ("bid", it));
         for (side, (price, quantity)) in asks.into_iter().rev().chain(bids) {
             writeln!(out, "  {side} {:>18} {:>22}", price.to_string(), quantity.to_string())?;
         }

@@ -9,30 +9,32 @@ use std::sync::atomic::Ordering;
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use cli_support::progress::Progress;
-use itch::{Message, MessageSink, Session};
+use itch::{Message, MessageSink, Session, Translator};
 use node::offline::{Commands, Folder, ReplayStart};
 use protocol::date::day_text;
 use protocol::{SECOND_NS, Stamp};
 use tempfile::NamedTempFile;
 use tracing::warn;
 
-use super::args::Export;
-use crate::bundle;
-use crate::snapshot_state::translator_of;
-
 const DAY_NS: u64 = 86_400 * SECOND_NS;
 
-pub(super) fn export(args: Export, signals: &Signals, out: &mut dyn Write) -> Result<()> {
-    let opened = bundle::open(&args.data.path(crate::which_exchange::Purpose::ReadLogs)?)?;
-    let folder = Folder::open(opened.folder())?;
+/// Writes a file for each day, or only for `day`. `translator_of` gets the state with which the log begins.
+pub fn export(
+    data: &Path,
+    into: &Path,
+    day: Option<u64>,
+    translator_of: fn(&engine::Engine) -> Translator,
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<()> {
+    let folder = Folder::open(data)?;
     let ReplayStart { mut engine, facts } = folder.beginning()?;
-    fs::create_dir_all(&args.into)
-        .with_context(|| format!("cannot make {}", args.into.display()))?;
+    fs::create_dir_all(into).with_context(|| format!("cannot make {}", into.display()))?;
     let (mut translator, mut commands) =
         (translator_of(&engine), Commands::of(&folder, facts.commands_position)?);
     let mut files = DayFiles {
-        folder: &args.into,
-        only: args.day,
+        folder: into,
+        only: day,
         has_written: false,
         days: None,
         open: None,

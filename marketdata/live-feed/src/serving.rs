@@ -16,8 +16,8 @@ use protocol::feed::FeedSourceDefined;
 use protocol::{FeedEvent, SECOND_NS, Text};
 use tracing::{error, warn};
 
-use super::mirroring::MirrorFeed;
-use super::venues::{Venues, run};
+use crate::mirroring::MirrorFeed;
+use crate::venues::{Venues, run};
 
 /// An empty file in the feed's folder: `serve` has written the log, and not a separate process that may return.
 const OWN_FEED_MARKER: &str = "own";
@@ -26,8 +26,8 @@ const NOTES_MAX: u32 = 20;
 const NOTES_IN_NS: u64 = 60 * SECOND_NS;
 
 /// A feed that owns its log but is not running yet.
-pub(crate) struct PreparedFeed {
-    venues: Venues,
+pub struct PreparedFeed {
+    options: FeedOptions,
     log: FeedLog,
 }
 
@@ -35,7 +35,7 @@ impl PreparedFeed {
     /// Opens the feed's log, if the configuration names any sources.
     ///
     /// Errors: settings that do not fit together; another process writes the log.
-    pub(crate) fn open(data: &Path, settings: &FeedSettings) -> Result<Option<PreparedFeed>> {
+    pub fn open(data: &Path, settings: &FeedSettings) -> Result<Option<PreparedFeed>> {
         let marker = data.join(bus::FEED_FOLDER).join(OWN_FEED_MARKER);
         if settings.sources.is_empty() {
             // The sources of an earlier start would stay down forever. Readers drop them when a new writer opens the
@@ -45,19 +45,18 @@ impl PreparedFeed {
             }
             return Ok(None);
         }
-        let venues = Venues::configured(settings);
         // Validate the options before a log is created.
-        let options = venues.options().context("[feed]")?;
+        let options = Venues::configured(settings).options().context("[feed]")?;
         let mut log = open_log(data, settings)?;
         define_sources(&options, &mut log)?;
         fs::write(&marker, "").with_context(|| format!("cannot write {}", marker.display()))?;
-        Ok(Some(PreparedFeed { venues, log }))
+        Ok(Some(PreparedFeed { options, log }))
     }
 
-    pub(crate) fn start(self, mut mirrors: Option<MirrorFeed>) -> Result<RunningFeed> {
-        let PreparedFeed { mut venues, log } = self;
-        venues.is_traded = mirrors.is_some();
-        mirrors.iter_mut().for_each(|it| it.set_mark_timeout(venues.session().mark_timeout_ns()));
+    pub fn start(self, mut mirrors: Option<MirrorFeed>) -> Result<RunningFeed> {
+        let PreparedFeed { mut options, log } = self;
+        options.session.is_traded = mirrors.is_some();
+        mirrors.iter_mut().for_each(|it| it.set_mark_timeout(options.session.mark_timeout_ns()));
         let signals = Signals::default();
         let ours = Signals { stop: signals.stop.clone(), snapshot: signals.snapshot.clone() };
         let listener = LogListener {
@@ -70,7 +69,7 @@ impl PreparedFeed {
             may_be_offline: true,
         };
         let run = move || {
-            let ended = run(&venues, listener, &ours).map(drop);
+            let ended = run(options, None, listener, &ours).map(drop);
             if let Err(error) = &ended {
                 error!("the feed has ended, the exchange goes on: {error:#}");
             }
@@ -102,7 +101,7 @@ fn define_sources(options: &FeedOptions, log: &mut FeedLog) -> Result<()> {
     Ok(log.publish(now_ns())?)
 }
 
-pub(crate) fn open_log(data: &Path, settings: &FeedSettings) -> Result<FeedLog> {
+pub fn open_log(data: &Path, settings: &FeedSettings) -> Result<FeedLog> {
     let options = FeedLogOptions {
         segment_bytes: settings.log_segment_bytes,
         log_bytes: settings.log_bytes_max,
@@ -121,14 +120,14 @@ pub(crate) fn open_log(data: &Path, settings: &FeedSettings) -> Result<FeedLog> 
 }
 
 /// A running feed.
-pub(crate) struct RunningFeed {
+pub struct RunningFeed {
     thread: JoinHandle<Result<()>>,
     signals: Signals,
 }
 
 impl RunningFeed {
     /// Stops the feed. Its errors were already logged when they occurred.
-    pub(crate) fn stop(self) -> Result<()> {
+    pub fn stop(self) -> Result<()> {
         self.signals.stop.store(true, std::sync::atomic::Ordering::Release);
         let ended = self.thread.join();
         ended.map(drop).map_err(|_| anyhow!("the feed's thread panicked: this is a bug"))

@@ -26,7 +26,7 @@ const PROGRESS_STEPS: u64 = 3_600 * SECOND_NS / STEP_NS;
 pub(crate) static FOLLOWED_PRICES: FollowedPrices = FollowedPrices::new();
 
 /// Returns `None` for a real venue.
-pub(crate) fn api_of(venue: &str) -> Option<Api> {
+pub fn api_of(venue: &str) -> Option<Api> {
     match venue {
         GENERATED_A => Some(Api::Binance),
         GENERATED_B => Some(Api::Bitget),
@@ -35,7 +35,7 @@ pub(crate) fn api_of(venue: &str) -> Option<Api> {
 }
 
 /// Expands an entry of `--feed`: a symbol alone is at Binance and Bitget, and `generated:SYMBOL` at both generated venues.
-pub(crate) fn expand_source(source: &str) -> Result<Vec<String>> {
+pub fn expand_source(source: &str) -> Result<Vec<String>> {
     let lower = source.to_lowercase();
     ensure!(
         !VENUE_NAMES.contains(&lower.as_str()),
@@ -61,7 +61,7 @@ pub(crate) fn expand_source(source: &str) -> Result<Vec<String>> {
 }
 
 /// Gives a generated venue the addresses that it lacks. Their server runs until the process ends.
-pub(super) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()> {
+pub(crate) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()> {
     static SERVER: OnceLock<MockVenue> = OnceLock::new();
     if settings.ws_url.is_some() && settings.rest_url.is_some() {
         return Ok(());
@@ -84,7 +84,7 @@ pub(super) fn add_addresses(api: Api, settings: &mut VenueSettings) -> Result<()
 }
 
 /// Writes the first seconds of generated venues without waiting for them. Returns the number of lines.
-pub(super) fn record(
+pub fn record(
     options: &FeedOptions,
     seconds: u64,
     recorder: &mut Recorder,

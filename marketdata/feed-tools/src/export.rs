@@ -3,17 +3,14 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
-use clap::Args;
 use cli_support::progress::Progress;
 use history::Value;
 use history::read::export::{Format, Schema, Sink, escape_formula};
 use history::tables::Kind;
 use marketdata::{
     FEED_SOURCES_MAX, FeedCursor, FeedSource, FeedUpdate, Feeds, LevelBook, ObiDepths, Signals,
-    UpdateDetails,
 };
 use protocol::feed::{FEED_SCALE_MAX, FeedTraded};
 use protocol::{FeedEvent, FeedState, MINUTE_NS, Side, Stamp};
@@ -45,38 +42,24 @@ const TRADE_COLUMNS: [(&str, Kind); 8] = [
 /// Raw messages do not mark a pause of the recorder, so an older book is not sampled.
 const SAMPLED_AGE_MAX_NS: u64 = 10 * MINUTE_NS;
 
-#[derive(Debug, Clone, Copy, Args)]
-pub(super) struct RowOptions {
-    /// Depths of the imbalances in that file: numbers of levels, or bands as in 10bps
-    #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
-    #[arg(default_value = "5,10,20", requires = "out")]
-    depth: ObiDepths,
-    /// Add columns for this many of the best levels of each side
-    #[arg(long, value_name = "N", default_value_t = 0, requires = "out")]
-    #[arg(value_parser = clap::value_parser!(u8).range(..=i64::from(UpdateDetails::LEVELS_MAX)))]
-    levels: u8,
-    /// Write a row at this fixed interval, as in 100ms or 1s, and not for each update
-    #[arg(long, value_name = "TIME", value_parser = parse_interval, requires = "out")]
-    every: Option<u64>,
-}
-
-fn parse_interval(text: &str) -> Result<u64, &'static str> {
-    let valid = Duration::from_millis(1)..=Duration::from_secs(86_400);
-    let interval = gateway_faults::parse_duration(text).filter(|interval| valid.contains(interval));
-    interval
-        .map(|interval| interval.as_nanos() as u64)
-        .ok_or("expected a time from 1ms to 24h, as in 100ms or 1s")
+#[derive(Debug, Clone, Copy)]
+pub struct RowOptions {
+    pub depth: ObiDepths,
+    /// The number of best levels of each side that get columns.
+    pub levels: u8,
+    /// The nanoseconds between samples. Without it, each update is a row.
+    pub every: Option<u64>,
 }
 
 /// An output file, and the number of its rows.
-pub(super) struct Table {
+pub(crate) struct Table {
     sink: Box<dyn Sink>,
     width: usize,
     rows: u64,
 }
 
 impl Table {
-    pub(super) fn of_books(path: &Path, file: &File, options: &RowOptions) -> Result<Table> {
+    pub(crate) fn of_books(path: &Path, file: &File, options: &RowOptions) -> Result<Table> {
         let of_depth = |depth| ["bids", "asks", "obi"].map(|name| format!("{name}_{depth}"));
         let of_level = |level| {
             ["bid_price", "bid_quantity", "ask_price", "ask_quantity"]
@@ -90,7 +73,7 @@ impl Table {
         Table::begin("updates", path, file, &Vec::from_iter(columns))
     }
 
-    pub(super) fn of_trades(path: &Path, file: &File) -> Result<Table> {
+    pub(crate) fn of_trades(path: &Path, file: &File) -> Result<Table> {
         Table::begin("trades", path, file, &TRADE_COLUMNS)
     }
 
@@ -127,7 +110,7 @@ impl Table {
     }
 }
 
-pub(super) fn format_of(path: &Path) -> Result<Format> {
+pub(crate) fn format_of(path: &Path) -> Result<Format> {
     match path.extension().unwrap_or_default().to_ascii_lowercase().to_str() {
         Some("csv") => Ok(Format::Csv),
         Some("parquet") => Ok(Format::Parquet),
@@ -135,7 +118,7 @@ pub(super) fn format_of(path: &Path) -> Result<Format> {
     }
 }
 
-pub(super) struct Export {
+pub(crate) struct Export {
     books: Table,
     trades: Option<Table>,
     options: RowOptions,
@@ -151,7 +134,7 @@ pub(super) struct Export {
 }
 
 impl Export {
-    pub(super) fn new(books: Table, trades: Option<Table>, options: RowOptions) -> Export {
+    pub(crate) fn new(books: Table, trades: Option<Table>, options: RowOptions) -> Export {
         Export {
             books,
             trades,
@@ -166,7 +149,7 @@ impl Export {
     }
 
     /// `now` is when the record became known. For an update that waited for a snapshot, that is the snapshot's time.
-    pub(super) fn apply(&mut self, event: &FeedEvent, now: u64) -> Result<()> {
+    pub(crate) fn apply(&mut self, event: &FeedEvent, now: u64) -> Result<()> {
         self.write_samples_before(now)?;
         self.now = now;
         let mut event = event.clone();
@@ -244,12 +227,12 @@ impl Export {
         )
     }
 
-    pub(super) fn has_had_book(&self) -> bool {
+    pub(crate) fn has_had_book(&self) -> bool {
         !self.cursors.is_empty()
     }
 
     /// Returns the numbers of rows of books and of trades.
-    pub(super) fn end(mut self) -> Result<[u64; 2]> {
+    pub(crate) fn end(mut self) -> Result<[u64; 2]> {
         self.write_samples_before(self.now + 1)?;
         self.progress.end();
         ensure!(

@@ -14,7 +14,7 @@ use protocol::instrument::InstrumentDefinition;
 use tracing::{info, warn};
 
 /// A mirrored symbol, and what its venue last said about it.
-pub(crate) struct WatchedSymbol {
+pub struct WatchedSymbol {
     listing: Listing,
     is_contract: bool,
     /// The configuration defines it, so only its status is followed.
@@ -25,7 +25,7 @@ pub(crate) struct WatchedSymbol {
 }
 
 impl WatchedSymbol {
-    pub(crate) fn new(
+    pub fn new(
         (listing, description): (Listing, Description),
         is_contract: bool,
         is_configured: bool,
@@ -79,7 +79,7 @@ impl WatchedSymbol {
 }
 
 /// `symbols` must be in the order of the options. The start of a single node has applied their current rules already.
-pub(crate) fn watch(
+pub fn watch(
     options: FeedOptions,
     symbols: Vec<WatchedSymbol>,
     status: Arc<MirrorStatus>,
