@@ -2,9 +2,11 @@
 //! venue is unreachable, and notices that a symbol follows another venue than before.
 
 use std::fs;
+use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use feed::description::Description;
 use feed::shell::FeedOptions;
 use feed::update::Listing;
@@ -54,9 +56,8 @@ impl KnownSources {
 
     pub fn write(&self, data: &Path) -> Result<()> {
         let path = data.join(FILE);
-        let temporary = path.with_extension("tmp");
-        let written = fs::write(&temporary, serde_json::to_vec(self)?)
-            .and_then(|()| fs::rename(&temporary, &path));
+        let json = serde_json::to_vec(self)?;
+        let written = write_atomically(&path, DEFAULT_MODE, |file| file.write_all(&json));
         written.with_context(|| format!("cannot write {}", path.display()))
     }
 
