@@ -14,14 +14,16 @@ use isolation::exec::NOT_ISOLATED;
 use isolation::image::{self, run_container};
 use outcry::arguments::{Bench, Capture, Cluster, ClusterCommand, Drill, Run, RunContainer};
 use outcry::cli::{Cli, Command};
+use outcry::cluster::{self, start_drill_site};
 use outcry::feed::{self, Feed};
 use outcry::repair_clock::repair_clock;
 use outcry::signals::{self, signals};
 use outcry::which_exchange::Purpose;
 use outcry::{
-    admin, backtest, bench_colo, bench_follower, bundle, cluster, commands, copies, doctor, load,
-    logging, markets, repair, replay, report, report_query, serve, steer, top,
+    admin, backtest, bench_colo, bench_follower, bundle, commands, copies, doctor, load, logging,
+    markets, repair, replay, report, report_query, serve, steer, top,
 };
+use recordings::captures::{bitstamp, cme_mbo, lobster};
 use tracing::warn;
 
 #[global_allocator]
@@ -119,12 +121,13 @@ fn run_in_place(command: Command) -> Result<u8> {
     run(command)
 }
 
-/// Returns the exit status, which is 1 if the command completed but one of its checks failed.
+/// Returns the exit status.
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
 fn run(command: Command) -> Result<u8> {
     platform::check_choice()?;
     let out = &mut EscapingWriter(BufWriter::new(stdout()));
-    let passed = match command {
+    let mut status = 0;
+    match command {
         Command::Simulate(simulate) => {
             let summary = commands::simulate(&simulate, &signals()?)?;
             // With --answers, stdout is reserved for the responses.
@@ -132,16 +135,17 @@ fn run(command: Command) -> Result<u8> {
                 true => eprintln!("{summary}"),
                 false => writeln!(out, "{summary}")?,
             }
-            true
         }
-        Command::Itch(command) => outcry::itch::itch(command, &signals()?, out)?,
-        Command::Market(market) => markets::market(market, out).map(|()| true)?,
+        Command::Itch(command) => {
+            status = status_of(outcry::itch::itch(command, &signals()?, out)?)
+        }
+        Command::Market(market) => markets::market(market, out)?,
         Command::Serve { serve: mut args, markets } => {
             serve::stocks::apply_flag(&mut args)?;
-            serve::serve(&args, &markets, &signals::of_server(args.with_parent)?).map(|()| true)?
+            serve::serve(&args, &markets, &signals::of_server(args.with_parent)?)?
         }
         Command::Run(Run::Node(args)) => {
-            serve::run_node(&args, &signals::of_server(args.with_parent)?).map(|()| true)?
+            serve::run_node(&args, &signals::of_server(args.with_parent)?)?
         }
         Command::Run(Run::Gateway(mut args)) => {
             anyhow::ensure!(
@@ -149,125 +153,120 @@ fn run(command: Command) -> Result<u8> {
                 "a gateway has no engine: give --pin to `outcry run node`"
             );
             serve::stocks::apply_flag(&mut args.serve)?;
-            serve::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)
-                .map(|()| true)?
+            serve::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)?
         }
-        Command::Run(Run::Report(args)) => report::run(&args, &signals()?).map(|_| true)?,
-        Command::Cluster(cluster) => run_cluster(&cluster, out).map(|()| true)?,
-        Command::Standby(command) => outcry::standby::run(command, out).map(|()| true)?,
+        Command::Run(Run::Report(args)) => _ = report::run(&args, &signals()?)?,
+        Command::Cluster(cluster) => run_cluster(&cluster, out)?,
+        Command::Standby(command) => outcry::standby::run(command, out)?,
         Command::Drill(Drill::Standby(args)) => {
-            drill::standby(&args, &cluster::start_drill_site, &signals()?, out)?
+            status = status_of(drill::standby(&args, &start_drill_site, &signals()?, out)?)
         }
         Command::Drill(Drill::Failover(args)) => {
-            drill::failover(&args, &cluster::start_drill_site, &signals()?, out)?
+            status = status_of(drill::failover(&args, &start_drill_site, &signals()?, out)?)
         }
         Command::Drill(Drill::Bot(args)) => {
-            let status = drill::bot(&args, &cluster::start_drill_site, &signals()?, out)?;
-            return Ok(out.flush().map(|()| status as u8)?);
+            status = drill::bot(&args, &start_drill_site, &signals()?, out)? as u8;
         }
         Command::Exec(args) => {
-            return Ok(outcry::exec::exec(&args, out)
-                .map_or_else(|(code, error)| fail(code, &error), |()| 0));
+            if let Err((code, error)) = outcry::exec::exec(&args, out) {
+                status = fail(code, &error);
+            }
         }
-        Command::RunContainer(RunContainer::Open { number }) => {
-            run_container::open(number).map(|()| true)?
-        }
-        Command::RunContainer(RunContainer::Serve { number }) => {
-            run_container::serve(number).map(|()| true)?
-        }
+        Command::RunContainer(RunContainer::Open { number }) => run_container::open(number)?,
+        Command::RunContainer(RunContainer::Serve { number }) => run_container::serve(number)?,
         Command::RunContainer(RunContainer::Exec { number, command }) => {
-            return run_container::exec(number, command);
+            status = run_container::exec(number, command)?;
         }
-        Command::Backtest(args) => return backtest::backtest(&args, &signals()?, out),
+        Command::Backtest(args) => status = backtest::backtest(&args, &signals()?, out)?,
         Command::Certify(mut args) => {
             commands::add_traded_symbol(&mut args);
-            let status = certify::certify(&args, &signals()?, out)?;
-            return Ok(out.flush().map(|()| status as u8)?);
+            status = certify::certify(&args, &signals()?, out)? as u8;
         }
-        Command::Requests(args) => steer::requests(&args, &signals()?, out).map(|()| true)?,
-        Command::Move(args) => steer::move_price(&args, out).map(|()| true)?,
-        Command::Deposit(args) => steer::deposit(&args, out).map(|()| true)?,
-        Command::Phase(args) => steer::phase(&args, out).map(|()| true)?,
-        Command::Fault(command) => steer::fault(&command, out).map(|()| true)?,
-        Command::Load(args) => load::load(&args, &signals()?, out)?,
-        Command::Top(args) => top::top(&args, &signals()?, out)?,
-        Command::Doctor(args) => doctor::doctor(&args, out)?,
-        Command::Docs(args) => manual::docs(&args, out).map(|()| true)?,
-        Command::Completions { shell } => out.write_all(&Cli::completions(shell)).map(|()| true)?,
-        Command::Config(config) => commands::config(&config, out).map(|()| true)?,
-        Command::Instruments(instruments) => commands::instruments(&instruments, out)?,
-        Command::Replay(args) => replay::replay(args, out)?,
+        Command::Requests(args) => steer::requests(&args, &signals()?, out)?,
+        Command::Move(args) => steer::move_price(&args, out)?,
+        Command::Deposit(args) => steer::deposit(&args, out)?,
+        Command::Phase(args) => steer::phase(&args, out)?,
+        Command::Fault(command) => steer::fault(&command, out)?,
+        Command::Load(args) => status = status_of(load::load(&args, &signals()?, out)?),
+        Command::Top(args) => status = status_of(top::top(&args, &signals()?, out)?),
+        Command::Doctor(args) => status = status_of(doctor::doctor(&args, out)?),
+        Command::Docs(args) => manual::docs(&args, out)?,
+        Command::Completions { shell } => out.write_all(&Cli::completions(shell))?,
+        Command::Config(config) => commands::config(&config, out)?,
+        Command::Instruments(instruments) => {
+            status = status_of(commands::instruments(&instruments, out)?)
+        }
+        Command::Replay(args) => status = status_of(replay::replay(args, out)?),
         Command::State { data, at, account, symbol, json } => state::state(
             bundle::open(&data.path(Purpose::ReadLogs)?)?.folder(),
             at,
             &StateFilter { account, symbol, json },
             out,
-        )
-        .map(|()| true)?,
+        )?,
         Command::Bundle { data, from, to } => {
             let (data, file) = data.split(Purpose::ReadLogs)?;
-            bundle::pack(&data, (from, to), &file, out).map(|()| true)?
+            bundle::pack(&data, (from, to), &file, out)?
         }
         Command::Fork { data, at, out: new } => {
-            copies::fork(&data.path(Purpose::ReadLogs)?, at, &new, out).map(|()| true)?
+            copies::fork(&data.path(Purpose::ReadLogs)?, at, &new, out)?
         }
         Command::Diff { one, other } => {
-            diff::diff(bundle::open(&one)?.folder(), bundle::open(&other)?.folder(), out)?
+            let one = bundle::open(&one)?;
+            let other = bundle::open(&other)?;
+            status = status_of(diff::diff(one.folder(), other.folder(), out)?);
         }
         Command::Backup { data } => {
             let (data, to) = data.split(Purpose::Copy)?;
-            copies::backup(&data, &to, out).map(|()| true)?
+            copies::backup(&data, &to, out)?
         }
-        Command::Restore { from, to } => copies::restore(&from, &to, out).map(|()| true)?,
-        Command::Unarchive { data } => {
-            copies::unarchive(&data.path(Purpose::Repair)?, out).map(|()| true)?
-        }
+        Command::Restore { from, to } => copies::restore(&from, &to, out)?,
+        Command::Unarchive { data } => copies::unarchive(&data.path(Purpose::Repair)?, out)?,
         Command::Explain { data, all, json } => {
             let (data, order) = data.split(Purpose::ReadLogs)?;
             let (data, options) = (bundle::open(&data)?, ExplainOptions { all, json });
-            explain::explain(data.folder(), &order.to_string_lossy(), options, out)
-                .map(|()| true)?
+            explain::explain(data.folder(), &order.to_string_lossy(), options, out)?
         }
         Command::Verify { data, url } => {
-            outcry::verify::verify(&data.path(Purpose::Copy)?, url.as_deref(), out)?
+            let data = data.path(Purpose::Copy)?;
+            status = status_of(outcry::verify::verify(&data, url.as_deref(), out)?)
         }
         Command::Repair { data, clock: false } => {
-            repair::repair(&data.path(Purpose::Repair)?, out).map(|()| true)?
+            repair::repair(&data.path(Purpose::Repair)?, out)?
         }
-        Command::Repair { data, clock: true } => {
-            repair_clock(&data.path(Purpose::Repair)?, out).map(|()| true)?
-        }
-        Command::Clean { shared_memory } => repair::clean(&shared_memory, out).map(|()| true)?,
+        Command::Repair { data, clock: true } => repair_clock(&data.path(Purpose::Repair)?, out)?,
+        Command::Clean { shared_memory } => repair::clean(&shared_memory, out)?,
         Command::Inspect { data } => {
-            verify::inspect(bundle::open(&data.path(Purpose::ReadLogs)?)?.folder(), out)
-                .map(|()| true)?
+            verify::inspect(bundle::open(&data.path(Purpose::ReadLogs)?)?.folder(), out)?
         }
-        Command::ReplayCapture(Capture::Lobster { messages, book }) => {
-            recordings::captures::lobster(&messages, book.as_deref(), out)?
+        Command::ReplayCapture(capture) => {
+            status = status_of(match capture {
+                Capture::Lobster { messages, book } => lobster(&messages, book.as_deref(), out)?,
+                Capture::Bitstamp { log } => bitstamp(&log, out)?,
+                Capture::CmeMbo { files } => cme_mbo(&files, out)?,
+            });
         }
-        Command::ReplayCapture(Capture::Bitstamp { log }) => {
-            recordings::captures::bitstamp(&log, out)?
+        Command::Report(args) => report_query::report(&args, &signals()?)?,
+        Command::Feed(Feed::Watch(args)) => feed::watch(args, &signals()?)?,
+        Command::Feed(Feed::Read(args)) => feed::read(args, &signals()?)?,
+        Command::Feed(Feed::Record(args)) => {
+            status = status_of(feed::record(args, &signals()?, out)?)
         }
-        Command::Report(args) => report_query::report(&args, &signals()?).map(|()| true)?,
-        Command::Feed(Feed::Watch(args)) => feed::watch(args, &signals()?).map(|()| true)?,
-        Command::Feed(Feed::Read(args)) => feed::read(args, &signals()?).map(|()| true)?,
-        Command::Feed(Feed::Record(args)) => feed::record(args, &signals()?, out)?,
-        Command::Feed(Feed::Replay(args)) => feed::replay(args, &signals()?, out)?,
-        Command::Bench(Bench::Colo(args)) => {
-            bench_colo::run(&args, &signals()?, out).map(|()| true)?
+        Command::Feed(Feed::Replay(args)) => {
+            status = status_of(feed::replay(args, &signals()?, out)?)
         }
-        Command::Bench(Bench::Follower(args)) => {
-            bench_follower::run(&args, &signals()?, out).map(|()| true)?
-        }
+        Command::Bench(Bench::Colo(args)) => bench_colo::run(&args, &signals()?, out)?,
+        Command::Bench(Bench::Follower(args)) => bench_follower::run(&args, &signals()?, out)?,
         Command::Bench(Bench::Engine(args)) => {
-            workload::bench_engine(&args.ops, args.book_only, out).map(|()| true)?
+            workload::bench_engine(&args.ops, args.book_only, out)?
         }
-        Command::ReplayCapture(Capture::CmeMbo { files }) => {
-            recordings::captures::cme_mbo(&files, out)?
-        }
-    };
+    }
     out.flush()?;
-    Ok(u8::from(!passed))
+    Ok(status)
+}
+
+/// The exit status of a command that has completed its checks.
+fn status_of(has_passed: bool) -> u8 {
+    u8::from(!has_passed)
 }
 
 fn run_cluster(args: &Cluster, out: &mut dyn Write) -> Result<()> {
