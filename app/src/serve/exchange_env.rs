@@ -55,7 +55,7 @@ pub(super) fn write(
     for (node, number) in local.gateway.addresses.iter().zip(1..) {
         text += &format!("BASE_HTTP_{number}={}\n", shell_word(&base_of(node, local)));
     }
-    if let Some(token) = &start.admin_token {
+    if let Some(token) = start.admin_token.get() {
         text += &format!("ADMIN_TOKEN={}\n", shell_word(token));
     }
     text.extend(more.iter().map(|(name, value)| format!("{name}={value}\n")));

@@ -22,9 +22,10 @@ use super::gateway_thread::{GatewayThread, JoinedGateway, gateway_options};
 use super::port::Port;
 use super::read_models::{self, ReadModels};
 use super::ready_file::{remove_ready_file, write_ready_file};
+use super::run_state::RunState;
 use super::start::Startup;
 use super::supervisor::DURABILITIES;
-use super::{demo, host, modes};
+use super::{host, modes};
 use crate::arguments;
 use crate::logging::banner;
 use crate::markets::Markets;
@@ -53,7 +54,7 @@ pub fn run_gateway(args: &arguments::RunGateway, signals: &Signals) -> Result<()
         start.is_single_node(),
         "with cluster.node, a node has its gateway inside: run it with `outcry serve`"
     );
-    modes::warn_of_unused_settings(&start, false);
+    modes::warn_of_unused_settings(&start, &RunState::default(), false);
     let port = Port::take(&mut start)?;
     if let Some(bus) = find_node(&start, signals)?.map(Arc::new) {
         let served = serve(&mut start, port, &bus, args.slot, signals);
@@ -94,9 +95,7 @@ fn serve(
     let producer = Arc::new(ExternalProducer::take(bus, slot)?);
     let durability = DURABILITIES.get(bus.control.read(StatusWord::Durability) as usize);
     start.config.local.durability = *durability.context("the node is of another version")?;
-    if start.demo.is_some() && start.admin_token.is_none() {
-        start.admin_token = Some(demo::admin_token(start.data())?);
-    }
+    start.load_demo_admin_token()?;
     let sealer =
         Sealer::open(start.data())?.context("secret.key is missing: put it back from a backup")?;
     start.generate_admin_token(&sealer)?;
@@ -106,7 +105,8 @@ fn serve(
         Err(_) if signals.stop.load(Ordering::Acquire) => return Ok(()),
         joined => joined?,
     };
-    let mut gateway_thread = GatewayThread::open(start, port, joined, &sealer)?;
+    let mut gateway_thread =
+        GatewayThread::open(start, &RunState::default(), port, joined, &sealer)?;
     gateway_thread.announce(start, false)?;
     banner!("  slot           {}, beside the node", producer.number);
     gateway_thread.announce_ccxt_recipe();
@@ -144,7 +144,15 @@ fn join(
         ensure!(!stop.load(Ordering::Acquire), "stopped while it was starting");
         Ok(())
     })?;
-    let host = host::with_node(start, sealer, (node.clone(), &bus.readers), times, None, None);
+    let host = host::with_node(
+        start,
+        &RunState::default(),
+        sealer,
+        (node.clone(), &bus.readers),
+        times,
+        None,
+        None,
+    );
     let (mut models, mut state) =
         (ReadModels::new(&gateway_options(start), host), VenueState::default());
     models.store_history_with(start.data(), history_files::HistoryWriter::private);

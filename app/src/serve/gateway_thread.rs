@@ -37,6 +37,7 @@ use super::demo_tls::{self, Ed25519Key};
 use super::fix_ports::{self, FixAddresses};
 use super::port::{FallbackThread, Port};
 use super::read_models::ReadModels;
+use super::run_state::RunState;
 use super::sources::is_mirrored;
 use super::start::Startup;
 use super::threads::{joined, spawn};
@@ -154,6 +155,7 @@ pub(super) struct GatewayThread {
     pub(super) address: SocketAddr,
     pub(super) origin: Origin,
     fix_addresses: FixAddresses,
+    itch_addresses: Option<itch::receiver::Addresses>,
     pub(super) gateway: Weak<Gateway>,
     pub(super) view_thread: ViewThread,
 }
@@ -161,6 +163,7 @@ pub(super) struct GatewayThread {
 impl GatewayThread {
     pub(super) fn open(
         start: &Startup<'_>,
+        run: &RunState,
         mut port: Port,
         mut joined: JoinedGateway,
         sealer: &Sealer,
@@ -207,7 +210,7 @@ impl GatewayThread {
             Ok(apis)
         })?;
         let bots = match (&start.demo, &demo) {
-            (Some(venue), Some((keys, _))) if start.runs_bots() => {
+            (Some(venue), Some((keys, _))) if start.runs_bots() && !run.is_standby => {
                 let mut venue = venue.clone();
                 let trades_mirrors =
                     start.sources.as_ref().is_some_and(|it| it.requested.mirror_bots);
@@ -241,6 +244,7 @@ impl GatewayThread {
             address,
             origin,
             fix_addresses,
+            itch_addresses: run.itch.as_ref().map(|(_, addresses)| addresses.clone()),
             gateway,
             view_thread,
         })
@@ -261,7 +265,8 @@ impl GatewayThread {
             banner!("{}", web_ui::link(address, token));
         }
         banner!("outcry {} serves on http://{address}", env!("CARGO_PKG_VERSION"));
-        let admin = if start.admin_token.is_some() { "/admin/v1" } else { " off (admin.token)" };
+        let admin =
+            if start.admin_token.get().is_some() { "/admin/v1" } else { " off (admin.token)" };
         let lines = [
             (Role::Api, format!("REST           http://{address}/api/v3")),
             (Role::Api, format!("WebSocket API  ws://{address}/ws-api/v3")),
@@ -360,7 +365,7 @@ impl GatewayThread {
         }
         let fix = self.fix_addresses.iter().map(|(role, address)| (*role, reachable(*address)));
         variables.extend(fix_ports::variables(&[fix.collect()]));
-        if let Some((_, addresses)) = &start.itch {
+        if let Some(addresses) = &self.itch_addresses {
             variables.extend(crate::itch::addresses::variables(addresses));
         }
         Ok(variables)
@@ -373,7 +378,7 @@ impl GatewayThread {
         has_new_keys: bool,
     ) -> Result<()> {
         let address = self.address.to_string();
-        let token = start.admin_token.as_deref().unwrap_or("");
+        let token = start.admin_token.get().map_or("", String::as_str);
         let reference = start.demo.as_ref().map_or_else(String::new, demo::reference_price);
         let (addresses, mut more) = (std::slice::from_ref(&address), Vec::new());
         more.extend(demo::futures_variable(self.contracts.iter().map(String::as_str)));
@@ -477,8 +482,9 @@ fn demo_folder(start: &Startup<'_>) -> Option<String> {
 
 pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
     let local = &start.config.local;
-    let (admin_token, page_token) = (start.admin_token.clone(), start.page_token.clone());
-    let mut options = Options { admin_token, web_ui_token: page_token, ..local.gateway.clone() };
+    let admin_token = start.admin_token.get().cloned();
+    let web_ui_token = start.page_token.clone();
+    let mut options = Options { admin_token, web_ui_token, ..local.gateway.clone() };
     // A backtest lists them at its end.
     options.warns_of_problems = start.embedding.is_none();
     options.demo_folder = demo_folder(start);

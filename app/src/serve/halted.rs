@@ -15,6 +15,7 @@ use tracing::error;
 use super::gateway_thread::gateway_options;
 use super::host;
 use super::port::Port;
+use super::run_state::RunState;
 use super::start::Startup;
 use crate::commands::threads;
 
@@ -27,7 +28,7 @@ pub(super) fn announce(start: &Startup<'_>, port: Option<&Port>, sequence: u64) 
     );
     let skip = format!("`outcry cluster skip {sequence}`");
     match port {
-        _ if start.admin_token.is_none() => {
+        _ if start.admin_token.get().is_none() => {
             error!("set admin.token and start again; then {skip} goes on without it")
         }
         Some(port) => {
@@ -42,6 +43,7 @@ pub(super) fn announce(start: &Startup<'_>, port: Option<&Port>, sequence: u64) 
 /// what it has to propose depends on the rest of the log.
 pub(super) fn wait_for_skip(
     start: &Startup<'_>,
+    run: &RunState,
     (node, sealer): (Node, &Arc<Sealer>),
     port: Option<&Port>,
     signals: &Signals,
@@ -53,6 +55,7 @@ pub(super) fn wait_for_skip(
     let links = links.start(&running)?;
     let host = host::with_node(
         start,
+        run,
         sealer,
         (NodeLink::InProcess(running.handle()), &readers),
         None,

@@ -9,8 +9,8 @@ use bus::Readers;
 use fanout::FanoutMetrics;
 use gateway_core::state::access::TokenGuard;
 use gateway_core::state::host::{
-    Cluster, EventStore, ExplainError, FanoutStatus, Host, MirrorControl, NodeFaults, NodeState,
-    NodeStatus, PerformanceQuery, ReportState, Secrets, SiteControl, StageTimer,
+    Cluster, EventStore, ExplainError, FanoutStatus, Host, ItchStatus, MirrorControl, NodeFaults,
+    NodeState, NodeStatus, PerformanceQuery, ReportState, Secrets, SiteControl, StageTimer,
 };
 use inspect::explain;
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
@@ -23,18 +23,20 @@ use protocol::{ApiKey, Sequence};
 use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
 use status::{
-    ClusterState, CommandTimes, EnginePlacement, FanoutState, Lag, Promotion, SiteRole, SiteState,
+    ClusterState, CommandTimes, EnginePlacement, FanoutState, ItchState, Lag, Promotion, SiteRole,
+    SiteState,
 };
 use store::{CursorKind, Disk, descriptors};
 
-use super::itch_feed::ItchMetrics;
 use super::performance::PerformanceReader;
+use super::run_state::RunState;
 use super::start::Startup;
 
 /// The host of a gateway whose node runs. `times` is `None` if latency is not measured, and `fanout` is
 /// `None` if no events are published to other machines.
 pub(super) fn with_node(
     start: &Startup<'_>,
+    run: &RunState,
     sealer: &Arc<Sealer>,
     (node, readers): (NodeLink, &Readers),
     times: Option<StageTimes>,
@@ -54,23 +56,25 @@ pub(super) fn with_node(
             node: node.clone(),
             durability,
             data: data.clone(),
-            report_failure: Arc::clone(&start.report_failure),
-            has_pending_changes: Arc::clone(&start.has_pending_changes),
+            report_failure: Arc::clone(&run.report_failure),
+            has_pending_changes: Arc::clone(&run.has_pending_changes),
         }),
         store: Box::new(DataFolder {
             node,
             performance: PerformanceReader::new(&data, readers),
             started: Instant::now(),
             data,
-            mirror_status: mirror_status.clone(),
+            mirror_status,
         }),
         stage_timer: times.map(|it| Box::new(SharedTimes(it)) as _),
         cluster: cluster.map(|it| Box::new(it) as _),
         site: site.map(|site| Box::new(OwnSite(site)) as _),
-        mirrors: mirror_status
-            .map(|it| Box::new(MirrorThread(it, Arc::clone(&start.clock_requests))) as _),
+        mirrors: start.sources.as_ref().map(|sources| {
+            let status = Arc::clone(&sources.mirror_status);
+            Box::new(MirrorThread(status, Arc::clone(&sources.clock_requests))) as _
+        }),
         fanout: fanout.map(|it| Box::new(FanoutThread(it)) as _),
-        itch: start.itch.as_ref().map(|(handle, _)| Box::new(ItchMetrics(handle.clone())) as _),
+        itch: run.itch.as_ref().map(|(handle, _)| Box::new(ItchMetrics(handle.clone())) as _),
         tokens: TokenGuard::default(),
         heartbeat: AtomicU64::new(0),
     })
@@ -373,5 +377,14 @@ struct FanoutThread(Arc<FanoutMetrics>);
 impl FanoutStatus for FanoutThread {
     fn state(&self) -> FanoutState {
         self.0.state()
+    }
+}
+
+/// The feed's metrics, as `/metrics` shows them.
+struct ItchMetrics(itch::publisher::Handle);
+
+impl ItchStatus for ItchMetrics {
+    fn state(&self) -> ItchState {
+        self.0.metrics().state()
     }
 }

@@ -4,17 +4,16 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
-use bus::Readers;
 use config::Durability;
-use gateway_core::state::host::ItchStatus;
 use itch::publisher::{Exchange, Handle, Log, Options, Publisher, Sockets, StartPoint};
 use itch::receiver::Addresses;
 use node::NodeHandle;
 use node::offline::Folder;
 use replication::NodeId;
-use status::{ItchState, SiteRole};
+use status::SiteRole;
 use tracing::warn;
 
+use super::pipeline::Pipeline;
 use super::read_models::begins_at;
 use super::start::Startup;
 use crate::itch::addresses;
@@ -54,24 +53,19 @@ impl PreparedItch {
         self.sockets.addresses()
     }
 
-    /// Starts the feed. `is_new`: the log was empty at this start.
-    pub(super) fn start(
-        self,
-        start: &Startup<'_>,
-        readers: &Readers,
-        node: NodeHandle,
-        is_new: bool,
-    ) -> Result<Publisher> {
+    pub(super) fn start(self, start: &Startup<'_>, pipeline: &Pipeline) -> Result<Publisher> {
+        let readers = &pipeline.readers;
+        let node = pipeline.running.handle();
         let data = start.data().to_path_buf();
         let log = Log {
             identity: Folder::open(&data)?.node.identity,
             readers: readers.named("ITCH feed"),
             exchange: Box::new(Node { data: data.clone(), node, id: NodeId(readers.node.into()) }),
             data,
-            is_new,
+            is_new: pipeline.recovered_sequence == 0,
             is_replicated: !start.is_single_node(),
             is_synced: start.config.local.durability == Durability::Sync,
-            is_standby: start.is_standby,
+            is_standby: pipeline.run.is_standby,
         };
         Publisher::start(self.sockets, &self.handle, log, start.config.local.gateway.tls.clone())
     }
@@ -147,14 +141,5 @@ impl Exchange for Node {
             translator: translator_of(&engine),
             facts,
         }))
-    }
-}
-
-/// The feed's metrics, as `/metrics` shows them.
-pub(super) struct ItchMetrics(pub(super) Handle);
-
-impl ItchStatus for ItchMetrics {
-    fn state(&self) -> ItchState {
-        self.0.metrics().state()
     }
 }

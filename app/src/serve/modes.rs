@@ -9,6 +9,7 @@ use bus::Bus;
 use store::runtime::StatusWord;
 use tracing::warn;
 
+use super::run_state::RunState;
 use super::start::Startup;
 
 /// The market of a node, as the control block numbers it.
@@ -99,7 +100,7 @@ fn part_of(key: &str) -> Option<Part> {
 }
 
 /// Logs the settings that have no effect in this process, with the reason.
-pub(super) fn warn_of_unused_settings(start: &Startup<'_>, has_node: bool) {
+pub(super) fn warn_of_unused_settings(start: &Startup<'_>, run: &RunState, has_node: bool) {
     let tables = [
         ("[[fault]]", start.config.fault_rules.len()),
         ("[[mirror]]", start.config.venue.mirrors.len()),
@@ -110,7 +111,7 @@ pub(super) fn warn_of_unused_settings(start: &Startup<'_>, has_node: bool) {
         let reason = match part_of(key) {
             Some(Part::Node) if !has_node => Some("in `run gateway`, only in its node"),
             Some(Part::Gateway) if !start.has_gateway => Some(ONLY_IN_GATEWAYS),
-            _ => missing_condition(start, key),
+            _ => missing_condition(start, run, key),
         };
         reason.into_iter().for_each(|reason| unused.entry(reason).or_default().push(key));
     }
@@ -122,7 +123,7 @@ pub(super) fn warn_of_unused_settings(start: &Startup<'_>, has_node: bool) {
 const ONLY_IN_GATEWAYS: &str = "in `run node`, only in its gateways";
 
 /// What else a setting needs to have an effect.
-fn missing_condition(start: &Startup<'_>, key: &str) -> Option<&'static str> {
+fn missing_condition(start: &Startup<'_>, run: &RunState, key: &str) -> Option<&'static str> {
     let (local, market) = (&start.config.local, MarketKind::of(start));
     let is_other_role = |name| {
         gateway_fix::Role::ALL
@@ -133,8 +134,8 @@ fn missing_condition(start: &Startup<'_>, key: &str) -> Option<&'static str> {
         ("cluster", _) if start.is_single_node() => "without cluster.node",
         ("fanout", _) if start.fanout.is_none() => "without fanout.url",
         ("feed", _) if local.feed.sources.is_empty() => "without feed.sources or --mirror",
-        ("itch", _) if start.itch.is_none() => "without itch.groups",
-        ("tls", _) if !start.has_gateway && start.itch.is_none() => ONLY_IN_GATEWAYS,
+        ("itch", _) if run.itch.is_none() => "without itch.groups",
+        ("tls", _) if !start.has_gateway && run.itch.is_none() => ONLY_IN_GATEWAYS,
         ("tls", _) if !start.has_tls() => "without tls.mode",
         ("fix", name) if is_other_role(name) => "with this --role",
         ("faults", _) if !local.injects_faults => "without faults.enabled",

@@ -17,6 +17,7 @@ use protocol::{Command, Stamp};
 use tracing::{error, info, warn};
 
 use super::pipeline::may_go_on;
+use super::run_state::RunState;
 use super::start::Startup;
 
 /// A change that has not been executed by then is dropped.
@@ -36,12 +37,12 @@ pub(super) struct PendingChanges {
 
 impl PendingChanges {
     pub(super) fn new(
-        start: &Startup<'_>,
+        run: &RunState,
         slot: Slot,
         (state, stamp): (VenueState, Stamp),
         sealer: &Arc<Sealer>,
     ) -> PendingChanges {
-        start.has_pending_changes.store(true, Ordering::Relaxed);
+        run.has_pending_changes.store(true, Ordering::Relaxed);
         PendingChanges { slot, state, stamp, sealer: Arc::clone(sealer), check_at: Instant::now() }
     }
 
@@ -49,6 +50,7 @@ impl PendingChanges {
     pub(super) fn poll(
         mut self,
         start: &Startup<'_>,
+        run: &RunState,
         running: &RunningNode,
         signals: &Signals,
     ) -> Result<Option<PendingChanges>> {
@@ -81,7 +83,7 @@ impl PendingChanges {
             }
             Err(error) => Err(error),
         };
-        start.has_pending_changes.store(applied.is_err(), Ordering::Relaxed);
+        run.has_pending_changes.store(applied.is_err(), Ordering::Relaxed);
         applied.unwrap_or_else(|error| error!("the configuration is not applied: {error:#}"));
         Ok(None)
     }

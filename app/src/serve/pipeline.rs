@@ -20,12 +20,14 @@ use store::runtime::Watch;
 
 use super::gateway_thread::gateway_options;
 use super::host;
+use super::run_state::RunState;
 use super::start::Startup;
 use super::view_snapshots::ViewSnapshots;
 use crate::commands::threads;
 
 /// The running stages, and what the other components need to connect to them.
 pub(super) struct Pipeline {
+    pub(super) run: RunState,
     pub(super) running: RunningNode,
     pub(super) standby_links: StandbyLinks,
     /// The last command before this start; 0 for a new log.
@@ -45,6 +47,7 @@ pub(super) struct Pipeline {
 impl Pipeline {
     pub(super) fn start(
         start: &Startup<'_>,
+        run: RunState,
         mut node: Node,
         recovered_sequence: u64,
         sealer: Arc<Sealer>,
@@ -54,7 +57,7 @@ impl Pipeline {
         let runtime_folder =
             node.runtime_folder().context("the node has no runtime folder")?.to_owned();
         let standby_links = PreparedLinks::bind(&local.standby)?;
-        let accepts_external = start.is_single_node() && !start.is_standby;
+        let accepts_external = start.is_single_node() && !run.is_standby;
         let shared_files =
             accepts_external.then(|| node.accept_external_producers()).transpose()?;
         let wake_pipes =
@@ -66,8 +69,8 @@ impl Pipeline {
         let mut threads = threads(local);
         threads.times =
             local.measures_latency.then(|| StageTimes::open(&runtime_folder)).transpose()?;
-        threads.on_published = Some(wake_readers(start, gateway_signals.clone(), wake_pipes));
-        let itch = start.itch.as_ref().map(|(itch, _)| itch.clone());
+        threads.on_published = Some(wake_readers(start, &run, gateway_signals.clone(), wake_pipes));
+        let itch = run.itch.as_ref().map(|(itch, _)| itch.clone());
         threads.on_snapshot =
             Some(Arc::new(OtherState { itch, views: Arc::clone(&view_snapshots) }));
         let running = RunningNode::start(node, &threads)?;
@@ -76,12 +79,20 @@ impl Pipeline {
         if local.report.is_enabled {
             running.handle().announce_history_database();
         }
-        let fanout_metrics = (start.fanout.is_some() && !start.is_standby).then(Arc::default);
+        let fanout_metrics = (start.fanout.is_some() && !run.is_standby).then(Arc::default);
         let link = (NodeLink::InProcess(running.handle()), &readers);
         let site = Some(Arc::clone(&standby_links.site));
-        let host =
-            host::with_node(start, &sealer, link, threads.times, fanout_metrics.clone(), site);
+        let host = host::with_node(
+            start,
+            &run,
+            &sealer,
+            link,
+            threads.times,
+            fanout_metrics.clone(),
+            site,
+        );
         Ok(Pipeline {
+            run,
             running,
             standby_links,
             recovered_sequence,
@@ -113,10 +124,10 @@ impl Pipeline {
         may_go_on(&self.running, signals)
     }
 
-    /// Stops the stages after a failed start. A failed stage is the root cause, so its error replaces `error`.
-    pub(super) fn abort(self, error: anyhow::Error) -> anyhow::Error {
+    /// Stops the stages after a start that was not completed. Returns the error of a stage that has failed.
+    pub(super) fn abort(self) -> Result<()> {
         drop(self.standby_links);
-        self.running.stop().and_then(Node::close).err().unwrap_or(error)
+        self.running.stop()?.close()
     }
 }
 
@@ -145,11 +156,12 @@ impl SnapshotObserver for OtherState {
 /// Returns the callback that wakes the readers of the event log.
 fn wake_readers(
     start: &Startup<'_>,
+    run: &RunState,
     gateway: Vec<Arc<WakeSignal>>,
     attached_processes: Option<WakePipes>,
 ) -> Arc<dyn Fn() + Send + Sync> {
     let mirrors = start.sources.as_ref().map(|sources| Arc::clone(&sources.mirror_status));
-    let itch = start.itch.clone();
+    let itch = run.itch.clone();
     Arc::new(move || {
         mirrors.iter().for_each(|mirrors| mirrors.notify());
         gateway.iter().for_each(|thread| thread.wake());

@@ -14,6 +14,7 @@ use protocol::{Command, KeyKind};
 use tracing::info;
 
 use super::demo_tls::Ed25519Key;
+use super::run_state::RunState;
 use super::sources::is_mirrored;
 use super::start::Startup;
 use super::{demo, source_change};
@@ -31,21 +32,22 @@ pub(super) struct StartupPlan {
 impl Startup<'_> {
     /// Plans the commands that the venue is missing, including the demo's keys.
     /// `is_promotion`: the last command of the log has made this site the primary.
-    pub(super) fn plan(&mut self, state: &VenueState, is_promotion: bool) -> Result<StartupPlan> {
-        self.unapplied_differences.clear();
-        if self.demo.is_some() && self.admin_token.is_none() {
-            self.admin_token = Some(demo::admin_token(self.data())?);
-        }
-        if self.config.local.cluster.node > 0 || self.is_standby {
+    pub(super) fn plan(
+        &self,
+        run: &mut RunState,
+        state: &VenueState,
+        is_promotion: bool,
+    ) -> Result<StartupPlan> {
+        self.load_demo_admin_token()?;
+        if self.config.local.cluster.node > 0 || run.is_standby {
             // What is missing is known only once this node has caught up with the others, or is promoted.
             let sealer = Arc::new(Sealer::open_shared(self.data())?);
             return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
         }
         let sealer = Arc::new(self.sealer(state)?);
-        if is_promotion {
-            self.unapplied_differences = self.differences_from(state, &sealer);
-        }
-        if !self.unapplied_differences.is_empty() {
+        run.unapplied_differences =
+            if is_promotion { self.differences_from(state, &sealer) } else { Vec::new() };
+        if !run.unapplied_differences.is_empty() {
             let venue = source_change::withdraw_live_mirrors(state)?;
             return Ok(StartupPlan { venue, keys: Vec::new(), sealer });
         }

@@ -1,5 +1,6 @@
 //! Connects the producers of this process to the sequencer: the venue's set-up, the mirrors and the gateway.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use anyhow::Result;
@@ -18,6 +19,7 @@ use super::mirroring::{JoinedMirrors, MirrorSlot};
 use super::pending_changes::PendingChanges;
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
+use super::run_state::Restart;
 use super::sources::Sources;
 use super::standby::{self, UNJOINED_SLOT};
 use super::start::Startup;
@@ -57,6 +59,7 @@ impl Producers {
     ) -> Result<Producers> {
         let readers = node.readers().named("gateway");
         let ring_bytes = usize::try_from(start.config.local.ring_bytes)?;
+        let is_standby = node.is_standby();
         let mut attach = |slot| {
             let (mut slot, consumer) = Slot::new(slot, ring_bytes, &readers, Waker::default())?;
             match start.is_single_node() {
@@ -67,10 +70,10 @@ impl Producers {
             anyhow::Ok(slot)
         };
         let set_up = attach(START_SLOT)?;
-        let number = if start.is_standby { UNJOINED_SLOT } else { GATEWAY_SLOT };
+        let number = if is_standby { UNJOINED_SLOT } else { GATEWAY_SLOT };
         let gateway = start.has_gateway.then(|| attach(number)).transpose()?;
         let gateway = gateway.map(|slot| GatewaySlot { slot, early_views });
-        let sources = start.sources.as_ref().filter(|_| !start.is_standby);
+        let sources = start.sources.as_ref().filter(|_| !is_standby);
         let mirrors = sources.map(|sources| MirrorSlot::to(node, start, sources, ring_bytes));
         Ok(Producers { set_up, set_up_commands, gateway, mirrors: mirrors.transpose()? })
     }
@@ -82,7 +85,7 @@ impl Producers {
         pipeline: &Pipeline,
         port: Option<&Port>,
         signals: &Signals,
-    ) -> Result<JoinedProducers> {
+    ) -> Result<ControlFlow<Restart, JoinedProducers>> {
         let pause = || pipeline.pause(signals);
         port.iter().for_each(|port| port.set_host(gateway_options(start), &pipeline.host));
         self.set_up.set_waker(pipeline.running.waker());
@@ -96,8 +99,10 @@ impl Producers {
                 )?;
                 (Some(Supervisor::open(start, &pipeline.runtime_folder, files)?), None)
             }
-            None if start.is_standby => {
-                standby::wait_for_first_copy(pipeline, port, signals)?;
+            None if pipeline.run.is_standby => {
+                if let Some(restart) = standby::wait_for_first_copy(pipeline, port, signals)? {
+                    return Ok(ControlFlow::Break(restart));
+                }
                 (None, None)
             }
             // A node of a cluster knows what the venue lacks only when its views have caught up.
@@ -109,12 +114,8 @@ impl Producers {
         let gateway =
             self.gateway.map(|it| it.join(start, pipeline, cluster_set_up, port, signals));
         let (gateway, pending_changes) = gateway.transpose()?.unzip();
-        Ok(JoinedProducers {
-            supervisor,
-            mirrors,
-            gateway,
-            pending_changes: pending_changes.flatten(),
-        })
+        let pending_changes = pending_changes.flatten();
+        Ok(ControlFlow::Continue(JoinedProducers { supervisor, mirrors, gateway, pending_changes }))
     }
 }
 
@@ -151,14 +152,14 @@ impl GatewaySlot {
             if let Some(mut slot) = unused {
                 slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
                 pending = Some(PendingChanges::new(
-                    start,
+                    &pipeline.run,
                     slot,
                     (loader.state.clone(), loader.models.views.stamp),
                     sealer,
                 ));
             }
         }
-        if !start.is_standby {
+        if !pipeline.run.is_standby {
             // The response comes after the events that the views have, which may be millions.
             slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
             slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;

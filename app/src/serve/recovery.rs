@@ -18,6 +18,7 @@ use super::early::EarlyViews;
 use super::planning::StartupPlan;
 use super::port::{Port, during};
 use super::producers::Producers;
+use super::run_state::{Restart, RunState};
 use super::start::Startup;
 use super::{cluster, halted, standby, views};
 use crate::commands::node_options;
@@ -34,15 +35,17 @@ pub(super) struct RecoveredNode {
 }
 
 impl Startup<'_> {
-    /// Recovers the node, and finds out what its venue is missing.
+    /// Recovers the node, and finds out what its venue is missing. `restart` has ended the previous run.
     pub(super) fn recover(
-        &mut self,
+        &self,
+        run: &mut RunState,
+        restart: Option<Restart>,
         port: Option<&Port>,
         signals: &Signals,
     ) -> Result<RecoveredNode> {
         self.check_data()?;
         let mut options = node_options(&self.config.local)?;
-        options.regenerates_events = std::mem::take(&mut self.regenerates_events);
+        options.regenerates_events = matches!(restart, Some(Restart::DamagedEvents));
         let may_wait = || {
             ensure!(!signals.stop.load(Ordering::Acquire), "stopped while it was starting");
             Ok(())
@@ -51,7 +54,7 @@ impl Startup<'_> {
         let discovering = "starting: no other node of the cluster responds yet; start one, or begin a new cluster \
                        with `outcry cluster begin`";
         let mut links = during(port, discovering, || cluster::link(&mut options, may_wait))?;
-        if let (Some(links), Some(gap)) = (&mut links, self.log_gap.take()) {
+        if let (Some(links), Some(Restart::LogGap(gap))) = (&mut links, restart) {
             info!("the log ends before those of the others begin: a snapshot is fetched");
             let fetching = "starting: a snapshot is fetched from another node";
             during(port, fetching, || links.receive_snapshot(gap, &options, may_wait))?;
@@ -71,7 +74,7 @@ impl Startup<'_> {
         };
         let (mut node, recovered) = signals_of_recovery
             .recover(|| Node::open_with_early_readers(&options, links, clock, on_events))?;
-        self.is_standby = node.is_standby();
+        run.is_standby = node.is_standby();
         if !matches!(views_folder, Some(Ok(_))) {
             views::prepare_folder(self.data())?;
         }
@@ -88,7 +91,7 @@ impl Startup<'_> {
         let last_promotion = engine.epochs().promotions.last();
         let is_promotion =
             last_promotion.is_some_and(|promoted| promoted.sequence == engine.last_sequence());
-        let planned = match self.plan(&VenueState::of(engine), is_promotion) {
+        let planned = match self.plan(run, &VenueState::of(engine), is_promotion) {
             Ok(planned) => planned,
             Err(error) => {
                 // No command was sent, so the node closes unchanged.
@@ -100,8 +103,8 @@ impl Startup<'_> {
             halted::announce(self, port, sequence)?;
             // In a cluster, start-up waits anyway until the node has caught up with the others.
             if self.is_single_node() {
-                halted::wait_for_skip(self, (node, &planned.sealer), port, signals)?;
-                return self.recover(port, signals);
+                halted::wait_for_skip(self, run, (node, &planned.sealer), port, signals)?;
+                return self.recover(run, None, port, signals);
             }
         }
         let feed = match PreparedFeed::open(self.data(), &self.config.local.feed) {

@@ -1,11 +1,12 @@
 //! The components of a serving process: started, supervised and stopped in order.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{fmt, thread};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use fanout::Fanout;
 use gateway::Apis;
@@ -25,14 +26,14 @@ use super::port::Port;
 use super::producers::JoinedProducers;
 use super::ready_file::{remove_ready_file, write_ready_file};
 use super::recovery::RecoveredNode;
+use super::run_state::{Restart, RunState};
 use super::snapshots::SnapshotSchedule;
 use super::sources::Sources;
-use super::standby::{self, Restart};
 use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
 use super::supervisor::Supervisor;
 use super::view_snapshots::{FrozenViews, ViewSnapshots};
-use super::{cluster, demo, host, publishing};
+use super::{cluster, demo, host, publishing, standby};
 use crate::logging::banner;
 use crate::report::serving::RunningReport;
 use crate::start_record::StartRecord;
@@ -42,21 +43,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 const FOLDER_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Error: the engine rejects this gateway's commands, until it joins again.
-#[derive(Debug)]
-pub(super) struct SlotTakenOver;
-
-impl fmt::Display for SlotTakenOver {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(
-            "a duplicate of this node has been in the cluster meanwhile: keep it \
-             switched off. This node joins again",
-        )
-    }
-}
-
 /// All running parts of the process.
 pub(super) struct Server {
+    run: RunState,
     running: RunningNode,
     standby_links: StandbyLinks,
     /// `None` if all gateways are separate processes.
@@ -78,22 +67,28 @@ pub(super) struct Server {
 impl Server {
     /// Starts each component that the configuration asks for. The ports are bound already.
     pub(super) fn start(
-        start: &mut Startup<'_>,
+        start: &Startup<'_>,
+        mut run: RunState,
+        restart: Option<Restart>,
         port: Option<Port>,
         itch: Option<PreparedItch>,
         signals: &Signals,
-    ) -> Result<Server> {
+    ) -> Result<ControlFlow<Restart, Server>> {
         // The event store.
         let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } =
-            start.recover(port.as_ref(), signals)?;
+            start.recover(&mut run, restart, port.as_ref(), signals)?;
         start.generate_admin_token(&sealer)?;
-        record_start(start);
+        record_start(start, &run);
         // The sequencer, replication, the order manager and the matching engine.
-        let pipeline = Pipeline::start(start, node, sequence, sealer)?;
+        let pipeline = Pipeline::start(start, run, node, sequence, sealer)?;
         let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
             match producers.join(start, &pipeline, port.as_ref(), signals) {
-                Ok(joined) => joined,
-                Err(error) => return Err(pipeline.abort(error)),
+                Ok(ControlFlow::Continue(joined)) => joined,
+                Ok(ControlFlow::Break(restart)) => {
+                    return pipeline.abort().and(Ok(ControlFlow::Break(restart)));
+                }
+                // A failed stage is the root cause, so its error comes first.
+                Err(error) => return pipeline.abort().and(Err(error)),
             };
         if let Some(known) = start.sources.as_ref().and_then(|sources| sources.known.as_ref())
             && let Err(error) = known.write(start.data())
@@ -113,26 +108,27 @@ impl Server {
             view_snapshots.set_view_thread(gateway.view_thread.clone());
         }
         // These start in the order in which they are listed.
-        Ok(Server {
+        Ok(ControlFlow::Continue(Server {
             view_snapshots,
             client_gateway,
-            itch_publisher: start_itch_publisher(start, &pipeline, itch)?,
+            itch_publisher: itch.map(|itch| itch.start(start, &pipeline)).transpose()?,
             feed_adapter: feed.map(|it| it.start(mirror_feed)).transpose()?,
             mirrors: mirrors.map(|(it, sources)| it.start(sources)).transpose()?,
             fanout: start_fanout(start, &pipeline)?,
             reporter,
+            run: pipeline.run,
             running: pipeline.running,
             standby_links: pipeline.standby_links,
             supervisor,
             pending_changes,
             configuration_watch,
             is_new_demo,
-        })
+        }))
     }
 
     pub(super) fn announce(&self, start: &Startup<'_>) -> Result<()> {
         if start.args.account.hedge_mode
-            && !start.is_standby
+            && !self.run.is_standby
             && let Some(gateway) = &self.client_gateway
             && let Some([key, _]) = gateway.user_keys()
         {
@@ -154,11 +150,11 @@ impl Server {
         if let Some(placement) = host::engine_placement(&self.running.handle()) {
             banner!("  engine         {placement}");
         }
-        if let Some((_, addresses)) = &start.itch {
+        if let Some((_, addresses)) = &self.run.itch {
             itch_feed::announce(addresses, start.data(), start.args.demo && start.has_gateway);
         }
-        standby::announce(start);
-        start.sources.iter().for_each(|it| it.announce(start.admin_token.is_some()));
+        standby::announce(start, &self.run);
+        start.sources.iter().for_each(|it| it.announce(start.admin_token.get().is_some()));
         self.client_gateway.iter().for_each(GatewayThread::announce_ccxt_recipe);
         write_ready_file(
             start.args,
@@ -181,7 +177,7 @@ impl Server {
                 .context("the demo has no Ed25519 key")?,
             readers: self.view_snapshots.readers.named("backtest"),
             player: Arc::clone(&sources.mirror_status),
-            clock_requests: Arc::clone(&start.clock_requests),
+            clock_requests: Arc::clone(&sources.clock_requests),
             recording: sources.recording.clone().context("no recording is played")?,
             listings: sources.listings.clone(),
             tick_warnings: sources.tick_warnings.clone(),
@@ -197,8 +193,12 @@ impl Server {
         })
     }
 
-    /// Runs until a stop signal, or until a part fails.
-    pub(super) fn wait(&mut self, start: &Startup<'_>, signals: &Signals) -> Result<()> {
+    /// Runs until a stop signal, a restart, or the failure of a part.
+    pub(super) fn wait(
+        &mut self,
+        start: &Startup<'_>,
+        signals: &Signals,
+    ) -> Result<Option<Restart>> {
         // The loop reports a missing folder.
         let newest = Folder::open(start.data())
             .ok()
@@ -221,25 +221,23 @@ impl Server {
                 self.running.request_snapshot();
             }
             if signals.stop.load(Ordering::Acquire) {
-                return Ok(());
+                return Ok(None);
             }
             ensure!(self.running.is_running(), "the node failed");
             self.client_gateway.as_mut().map_or(Ok(()), GatewayThread::supervise)?;
-            if self
-                .client_gateway
-                .as_ref()
-                .is_some_and(|it| self.running.incarnation(it.origin.slot) > it.origin.incarnation)
+            if let Some(GatewayThread { origin, .. }) = &self.client_gateway
+                && self.running.incarnation(origin.slot) > origin.incarnation
             {
-                bail!(SlotTakenOver);
+                return Ok(Some(Restart::SlotTakenOver));
             }
             if self.standby_links.site.needs_restart() {
-                bail!(Restart);
+                return Ok(Some(Restart::Standby));
             }
             if let Some(watch) = &mut self.configuration_watch {
                 watch.poll(start, &self.standby_links.site)?;
             }
             if let Some(pending) = self.pending_changes.take() {
-                self.pending_changes = pending.poll(start, &self.running, signals)?;
+                self.pending_changes = pending.poll(start, &self.run, &self.running, signals)?;
             }
             for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {
                 self.client_gateway.iter().for_each(|it| it.set_past(symbol, past.clone()));
@@ -257,16 +255,16 @@ impl Server {
     }
 
     /// Shuts down in order: tells the clients, stops accepting requests, completes those in flight, and takes a snapshot.
-    pub(super) fn stop(mut self, start: &Startup<'_>, outcome: Result<()>) -> Result<()> {
-        // That is an orderly stop, with a snapshot.
-        if outcome.as_ref().is_err_and(|error| error.is::<Restart>()) {
-            return self.stop(start, Ok(())).and(outcome);
-        }
+    pub(super) fn stop(
+        mut self,
+        start: &Startup<'_>,
+        outcome: Result<Option<Restart>>,
+    ) -> Result<Option<Restart>> {
         remove_ready_file(start.args);
         self.running.check_folder();
         let is_data_missing = self.running.handle().is_data_missing();
         // If a log in memory was deleted with the shared files, only the last snapshot can save its commands.
-        if outcome.is_err() && !is_data_missing {
+        if !is_orderly(&outcome) && !is_data_missing {
             // Without the shared files nothing more can be completed, so the process ends as in a crash.
             self.supervisor.as_ref().map_or(Ok(()), Supervisor::check)?;
         }
@@ -274,7 +272,7 @@ impl Server {
         // In a cluster the next leader mirrors. A single node goes on as long as it has clients.
         let replaced_mirrors = self.mirrors.take_if(|_| !start.is_single_node());
         let outcome = replaced_mirrors.map_or(Ok(()), MirrorRunner::stop).and(outcome);
-        if let Some(gateway) = self.client_gateway.as_ref().filter(|_| outcome.is_ok()) {
+        if let Some(gateway) = self.client_gateway.as_ref().filter(|_| is_orderly(&outcome)) {
             gateway.give_notice(|| cluster::hand_over_leadership(&self.running.handle()));
         }
         let outcome = self.mirrors.map_or(Ok(()), MirrorRunner::stop).and(outcome);
@@ -284,8 +282,16 @@ impl Server {
         drop(self.supervisor);
         // A failure of the node is the root cause of the other errors, so it is reported first.
         let mut node = self.running.stop()?;
-        let gateway = gateway.and_then(|gateway| outcome.map(|()| gateway));
-        let gateway = gateway.inspect_err(|_| drop(is_data_missing.then(|| node.drain())))?;
+        let gateway = match gateway {
+            Ok(gateway) if is_orderly(&outcome) => gateway,
+            stopped => {
+                let outcome = stopped.and(outcome);
+                if is_data_missing {
+                    let _ = node.drain();
+                }
+                return outcome;
+            }
+        };
         let drained = node.drain();
         if drained.is_ok() {
             self.standby_links.finish();
@@ -334,16 +340,16 @@ impl Server {
         ensure!(fanout, "the fan-out's thread panicked: this is a bug; the data is intact");
         report?;
         info!("stopped");
-        Ok(())
+        outcome
     }
 }
 
 /// A full disk must not prevent the start, at which orders can be canceled.
-fn record_start(start: &Startup<'_>) {
+fn record_start(start: &Startup<'_>, run: &RunState) {
     let record = StartRecord {
         working_folder: std::fs::canonicalize(".").ok(),
         is_private: start.config.local.is_private,
-        is_standby: start.is_standby,
+        is_standby: run.is_standby,
     };
     if let Err(error) = record.write(start.data()) {
         warn!("{error:#}");
@@ -356,18 +362,8 @@ fn start_client_gateway(
     pipeline: &Pipeline,
     parts: Option<(Port, JoinedGateway)>,
 ) -> Result<Option<GatewayThread>> {
-    parts
-        .map(|(port, joined)| GatewayThread::open(start, port, joined, &pipeline.sealer))
-        .transpose()
-}
-
-fn start_itch_publisher(
-    start: &Startup<'_>,
-    pipeline: &Pipeline,
-    itch: Option<PreparedItch>,
-) -> Result<Option<itch::publisher::Publisher>> {
-    let is_new = pipeline.recovered_sequence == 0;
-    itch.map(|it| it.start(start, &pipeline.readers, pipeline.running.handle(), is_new)).transpose()
+    let Some((port, joined)) = parts else { return Ok(None) };
+    GatewayThread::open(start, &pipeline.run, port, joined, &pipeline.sealer).map(Some)
 }
 
 fn start_fanout(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<Fanout>> {
@@ -380,14 +376,14 @@ fn start_fanout(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<Fanou
 }
 
 fn start_reporter(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<RunningReport>> {
-    let failure = Arc::clone(&start.report_failure);
-    RunningReport::start(
-        start.data(),
-        &pipeline.readers,
-        &start.config.local.report,
-        start.is_standby,
-        failure,
-    )
+    let Pipeline { run, readers, .. } = pipeline;
+    let failure = Arc::clone(&run.report_failure);
+    RunningReport::start(start.data(), readers, &start.config.local.report, run.is_standby, failure)
+}
+
+/// Whether the stop gives the clients notice, and ends with a snapshot.
+fn is_orderly(outcome: &Result<Option<Restart>>) -> bool {
+    matches!(outcome, Ok(None | Some(Restart::Standby)))
 }
 
 fn is_no_space(error: &anyhow::Error) -> bool {

@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::{self, Receiver};
 
 use anyhow::{Context, Result, ensure};
@@ -47,6 +48,8 @@ pub(super) struct Sources {
     /// Whole sentences about ticks that change, or that differ from those of an exchangeInfo file.
     pub(super) tick_warnings: Vec<String>,
     pub(super) mirror_status: Arc<MirrorStatus>,
+    /// The number of requests of clients to move the clock of a recorded market.
+    pub(super) clock_requests: Arc<AtomicU64>,
     /// The start time of a recording. `None` for live markets.
     pub(super) recorded_from: Option<Stamp>,
     /// The settings of synthetic books.
@@ -228,6 +231,7 @@ impl Sources {
             contracts,
             tick_warnings,
             mirror_status,
+            clock_requests: Arc::default(),
             recorded_from: rounds.as_ref().map(Rounds::start),
             shape,
             rounds: Cell::new(rounds),

@@ -1,9 +1,8 @@
 //! Start-up of a standby. It sends no commands, and starts again within its process when it is promoted.
 
-use std::fmt;
 use std::sync::Arc;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, ensure};
 use bus::EventReader;
 use cli_support::Signals;
 use node::NodeOptions;
@@ -13,6 +12,7 @@ use super::gateway_thread::JoinedGateway;
 use super::modes::MarketKind;
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
+use super::run_state::{Restart, RunState};
 use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
 use super::start_flags;
@@ -20,16 +20,6 @@ use crate::logging::banner;
 
 /// The slot of a standby's gateway. No primary uses it, so no command of the log counts as this gateway's.
 pub(super) const UNJOINED_SLOT: u8 = 254;
-
-/// Error: the standby was promoted, or has fetched a snapshot.
-#[derive(Debug)]
-pub(super) struct Restart;
-
-impl fmt::Display for Restart {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the standby starts again")
-    }
-}
 
 /// Runs before the data folder is opened.
 pub(super) fn prepare_folder(
@@ -59,16 +49,16 @@ pub(super) fn wait_for_first_copy(
     pipeline: &Pipeline,
     port: Option<&Port>,
     signals: &Signals,
-) -> Result<()> {
+) -> Result<Option<Restart>> {
     let site = &pipeline.standby_links.site;
     during(port, "starting: it copies the primary's log", || {
         while pipeline.recovered_sequence == 0 && !site.has_caught_up() {
             if site.needs_restart() {
-                bail!(Restart);
+                return Ok(Some(Restart::Standby));
             }
             pipeline.pause(signals)?;
         }
-        Ok(())
+        Ok(None)
     })
 }
 
@@ -79,14 +69,15 @@ pub(super) fn watch_configuration(
     gateway: Option<&JoinedGateway>,
 ) -> Result<Option<ConfigurationWatch>> {
     let site = &pipeline.standby_links.site;
-    let Some(gateway) = gateway.filter(|_| start.is_standby) else {
+    let Some(gateway) = gateway.filter(|_| pipeline.run.is_standby) else {
         let describe = |difference| {
             format!(
                 "configuration: it is not applied, because it differs from the former primary's ({difference}). \
                  The next start applies it, so correct it first"
             )
         };
-        site.set_differences_from_log(start.unapplied_differences.iter().map(describe).collect());
+        let differences = pipeline.run.unapplied_differences.iter().map(describe);
+        site.set_differences_from_log(differences.collect());
         return Ok(None);
     };
     let readers = pipeline.readers.named("configuration");
@@ -106,9 +97,9 @@ pub(super) fn save_flags(start: &Startup<'_>) {
     }
 }
 
-pub(super) fn announce(start: &Startup<'_>) {
+pub(super) fn announce(start: &Startup<'_>, run: &RunState) {
     let config = &start.config.local.standby;
-    if start.is_standby {
+    if run.is_standby {
         banner!("  standby        of {}; it serves only reads", config.of.join(", "));
     } else if let Some(address) = config.listen {
         banner!("  standbys       may connect to {address}");

@@ -1,8 +1,7 @@
 //! The arguments and the configuration with which a serving process starts.
 
+use std::cell::OnceCell;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, ensure};
 use bus::Readers;
@@ -12,7 +11,6 @@ use live_feed::generated::expand_source;
 use live_feed::generated_venues::GeneratedVenues;
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::demo_account;
-use node::LogGap;
 use node::seal::Sealer;
 use replication::{Clock, RecordedClock, SystemClock};
 use rustix::fs::Access;
@@ -30,7 +28,7 @@ use crate::markets::Markets;
 /// An admin token with fewer characters gives a warning.
 const TOKEN_LENGTH_MIN: usize = 16;
 
-/// The inputs of start-up.
+/// The inputs of start-up. They are the same for all runs of a process.
 pub(super) struct Startup<'a> {
     pub(super) args: &'a arguments::Serve,
     pub(super) has_gateway: bool,
@@ -39,30 +37,15 @@ pub(super) struct Startup<'a> {
     pub(super) demo_market: DemoMarket,
     /// Set if a demo reads or mirrors a generated venue.
     pub(super) generated_venues: Option<GeneratedVenues>,
-    pub(super) admin_token: Option<String>,
+    /// Unless it is configured, it comes from the data folder once that is open.
+    pub(super) admin_token: OnceCell<String>,
     pub(super) page_token: Option<String>,
-    /// Set if this node's log ends before the logs of the other nodes begin.
-    pub(super) log_gap: Option<LogGap>,
-    /// The event log is damaged and has to be regenerated.
-    pub(super) regenerates_events: bool,
-    /// Known once the node has recovered.
-    pub(super) is_standby: bool,
-    /// Not empty if this start follows a promotion, and leaves the configuration out because it differs from the log.
-    pub(super) unapplied_differences: Vec<String>,
     /// The flags with which this site would start as a standby.
     pub(super) standby_flags: String,
     /// Where to publish events to other machines.
     pub(super) fanout: Option<fanout::Options>,
-    /// The ITCH feed of the current run, and its addresses.
-    pub(super) itch: Option<(itch::publisher::Handle, itch::receiver::Addresses)>,
     /// Mirrored or recorded markets.
     pub(super) sources: Option<Sources>,
-    /// Why the report has ended while the exchange goes on.
-    pub(super) report_failure: Arc<OnceLock<String>>,
-    /// In a cluster: the configuration has changes that are not applied yet.
-    pub(super) has_pending_changes: Arc<AtomicBool>,
-    /// The number of requests of clients to move the clock of a recorded market.
-    pub(super) clock_requests: Arc<AtomicU64>,
     /// Set if the exchange runs inside `outcry backtest`.
     pub(super) embedding: Option<Embedding>,
 }
@@ -146,7 +129,6 @@ impl<'a> Startup<'a> {
         }
         let page_token = web_ui::token(&config, args.demo)?;
         let fanout = publishing::options(&config.local.fanout)?;
-        let (log_gap, regenerates_events) = (None, false);
         Ok(Startup {
             args,
             has_gateway,
@@ -155,28 +137,29 @@ impl<'a> Startup<'a> {
             demo,
             demo_market,
             generated_venues: None,
-            admin_token,
+            admin_token: admin_token.map(OnceCell::from).unwrap_or_default(),
             page_token,
-            log_gap,
-            regenerates_events,
-            is_standby: false,
-            unapplied_differences: Vec::new(),
             fanout,
-            itch: None,
             sources: None,
-            report_failure: Arc::default(),
-            has_pending_changes: Arc::default(),
-            clock_requests: Arc::default(),
             embedding: None,
         })
     }
 
+    /// Gives a demo the token of its data folder.
+    pub(super) fn load_demo_admin_token(&self) -> Result<()> {
+        if self.demo.is_some() && self.admin_token.get().is_none() {
+            let token = demo::admin_token(self.data())?;
+            self.admin_token.get_or_init(|| token);
+        }
+        Ok(())
+    }
+
     /// Applies `admin.generate_token`, once the data folder has its key.
-    pub(super) fn generate_admin_token(&mut self, sealer: &Sealer) -> Result<()> {
-        if self.config.local.generates_admin_token && self.admin_token.is_none() {
+    pub(super) fn generate_admin_token(&self, sealer: &Sealer) -> Result<()> {
+        if self.config.local.generates_admin_token && self.admin_token.get().is_none() {
             // All nodes of a cluster have the same key, and so the same token.
-            self.admin_token =
-                Some(demo::to_alphanumeric(sealer.digest(&[b"generated admin token"])?));
+            let digest = sealer.digest(&[b"generated admin token"])?;
+            self.admin_token.get_or_init(|| demo::to_alphanumeric(digest));
         }
         Ok(())
     }
@@ -230,7 +213,7 @@ impl<'a> Startup<'a> {
     }
 
     pub(super) fn runs_bots(&self) -> bool {
-        !self.args.no_bots && !self.is_lockstep() && !self.is_standby
+        !self.args.no_bots && !self.is_lockstep()
     }
 
     pub(super) fn clock(&self) -> Box<dyn Clock> {

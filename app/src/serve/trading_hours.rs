@@ -33,7 +33,7 @@ pub(super) fn announce(start: &Startup<'_>, views: &Views, now: Stamp) {
     };
     let opening = opening_text(calendar, now).unwrap_or_default();
     banner!("  market         {phase}{part}; opens {opening}");
-    let first = if start.admin_token.is_some() {
+    let first = if start.admin_token.get().is_some() {
         ""
     } else {
         "start with --set admin.generate_token=true, then "
