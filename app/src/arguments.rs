@@ -9,9 +9,7 @@ use bot_runner::generated::PriceFlags;
 use bot_runner::image::ImageFlags;
 use bot_runner::isolation::BotAccess;
 use clap::{Args, Subcommand, ValueEnum};
-
 use cli_support::open::path_parser;
-
 use drill::{DrillBot, Failover};
 
 pub(crate) const DEFAULT_SEED: u64 = 7;
@@ -76,7 +74,7 @@ pub enum RunContainer {
 }
 
 /// Local settings that most commands take.
-#[derive(Debug, Clone, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub struct Settings {
     /// Configuration file (TOML)
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
@@ -98,7 +96,7 @@ pub struct Trust {
     pub ca_file: Option<PathBuf>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(mut_group("AccountFlags", |group| group.requires("demo")))]
 pub struct Serve {
     #[command(flatten)]

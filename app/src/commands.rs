@@ -30,7 +30,9 @@ const CORES_TO_SPLIT: usize = 4;
 
 /// `simulate`.
 pub fn simulate(args: &arguments::Simulate, signals: &Signals) -> Result<Summary> {
-    let config = load(&args.settings, args.durability.as_deref())?;
+    let mut settings = args.settings.clone();
+    settings.set.extend(args.durability.iter().map(|name| format!("log.durability={name}")));
+    let config = load(&settings)?;
     let local = &config.local;
     let shape =
         Shape { instruments: args.instruments, accounts: args.accounts, ..Shape::default() };
@@ -74,7 +76,7 @@ pub(crate) fn planner(config: &Config) -> Planner {
 /// `cluster begin`.
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
 pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
-    let config = load(settings, None)?;
+    let config = load(settings)?;
     let options = node_options(&config.local)?;
     let cluster = options
         .cluster_config
@@ -102,10 +104,10 @@ pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
 pub fn config(command: &arguments::Config, out: &mut dyn Write) -> Result<()> {
     match command {
         arguments::Config::Show { settings, origin } => {
-            load(settings, None)?.show(*origin, out)?;
+            load(settings)?.show(*origin, out)?;
         }
         arguments::Config::Plan(settings) => {
-            let config = load(settings, None)?;
+            let config = load(settings)?;
             let data = &config.local.data_directory;
             let mut engine = engine_of(data)?;
             let state = VenueState::of(&engine);
@@ -156,13 +158,12 @@ fn engine_of(data: &Path) -> Result<Engine> {
     }
 }
 
-pub(crate) fn load(settings: &arguments::Settings, durability: Option<&str>) -> Result<Config> {
-    load_with_names(settings, durability, config::Names::OfFile)
+pub(crate) fn load(settings: &arguments::Settings) -> Result<Config> {
+    load_with_names(settings, config::Names::OfFile)
 }
 
 pub(crate) fn load_with_names(
     settings: &arguments::Settings,
-    durability: Option<&str>,
     names: config::Names,
 ) -> Result<Config> {
     let mut flags = Vec::new();
@@ -177,9 +178,6 @@ pub(crate) fn load_with_names(
     }
     if let Some(data) = &settings.data {
         flags.push(("data.directory".to_owned(), data.display().to_string()));
-    }
-    if let Some(durability) = durability {
-        flags.push(("log.durability".to_owned(), durability.to_owned()));
     }
     let config =
         config::load_with_names(settings.config.as_deref(), config::environment(), &flags, names)?;
@@ -313,7 +311,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let settings =
             arguments::Settings { config: None, data: Some(folder.path().into()), set: vec![] };
-        let options = node_options(&load(&settings, None).unwrap().local).unwrap();
+        let options = node_options(&load(&settings).unwrap().local).unwrap();
         let simulation = |name: &'static str| Simulation {
             seed: 1,
             commands: 0,

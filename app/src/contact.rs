@@ -43,7 +43,7 @@ impl Contact {
     /// The exchange that the settings name by its folder or its address, or else the one that [`choose`] finds.
     pub(crate) fn of(settings: &Settings, purpose: Purpose) -> Result<Contact> {
         // The file may name what only the server's flags define.
-        let config = load_with_names(settings, None, Names::AlsoOthers)?;
+        let config = load_with_names(settings, Names::AlsoOthers)?;
         let has_folder = config.is_given("data.directory") || settings.config.is_some();
         let folder = has_folder.then_some(config.local.data_directory.as_path());
         if names_address(settings, &config) {

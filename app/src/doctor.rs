@@ -10,7 +10,7 @@ use crate::commands::load;
 
 /// Returns `false` if something costs latency or safety here.
 pub fn doctor(args: &arguments::Doctor, out: &mut dyn Write) -> Result<bool> {
-    let local = load(&args.settings, None)?.local;
+    let local = load(&args.settings)?.local;
     if let Err(error) =
         platform::require_linux("checking the kernel", "use Linux where latency matters")
     {

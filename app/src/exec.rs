@@ -75,7 +75,7 @@ fn of_data(data: &Path, settings: &Settings) -> Result<Target> {
         exchange.has_log(),
         "--data {folder} is no data folder: leave it out for a temporary demo"
     );
-    let config = load(settings, None)?;
+    let config = load(settings)?;
     ensure!(
         config.is_given("server.listen"),
         "the address of the exchange in {folder} is not known: give it with --url"

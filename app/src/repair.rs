@@ -36,7 +36,7 @@ pub fn repair(data: &Path, out: &mut dyn Write) -> Result<()> {
     let set =
         vec![format!("log.durability={durability}"), format!("data.runtime_directory={shared}")];
     let settings = Settings { config: None, data: Some(data.to_path_buf()), set };
-    let mut options = node_options(&load(&settings, None)?.local)?;
+    let mut options = node_options(&load(&settings)?.local)?;
     options.regenerates_events = true;
     let (node, recovered) = Node::open(&options, Box::new(SystemClock::default()))?;
     node.close()?;

@@ -102,7 +102,7 @@ fn write_next_command(site: &Value, settings: &Settings, out: &mut dyn Write) ->
         let flags = start_flags::words_of(settings).join(" ");
         writeln!(out, "promote it with: outcry standby promote {flags}")?;
     } else if let Some(address) = site["successorAddress"].as_str() {
-        let data = load_with_names(settings, None, Names::AlsoOthers)?.local.data_directory;
+        let data = load_with_names(settings, Names::AlsoOthers)?.local.data_directory;
         let folder = shell_word(&data.to_string_lossy());
         let address = shell_word(address);
         writeln!(out, "rejoin it with: outcry standby rejoin {folder} --of {address}")?;

@@ -111,7 +111,7 @@ pub(super) fn compare(options: &Backtest, stop: &AtomicBool, out: &mut dyn Write
 fn convert_recording(options: &Backtest, to: &Path) -> Result<()> {
     let settings =
         Settings { config: options.config.clone(), data: None, set: options.set.clone() };
-    let config = load_with_names(&settings, None, config::Names::AlsoOthers)?;
+    let config = load_with_names(&settings, config::Names::AlsoOthers)?;
     let markets = &options.markets;
     if markets.is_generated() {
         return Ok(());

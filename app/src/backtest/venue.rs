@@ -50,17 +50,13 @@ pub(super) fn start(
             set,
         },
         demo: true,
-        stocks: false,
-        pin: arguments::Pin::default(),
         no_bots: true,
         listen: Some(options.listen.clone().unwrap_or_else(|| "127.0.0.1:0".to_owned())),
         seed: options.seed,
-        scenario: None,
         latency: options.latency,
-        ready_file: None,
-        with_parent: false,
         // The funds depend on the recording, so `add_funds` makes them.
         account: AccountFlags { funds: Vec::new(), ..options.account.clone() },
+        ..arguments::Serve::default()
     };
     let now = options.markets.now || plan.pace == Pace::RealTime;
     let markets = Markets { lockstep: true, speed: None, now, ..options.markets.clone() };

@@ -14,7 +14,7 @@ use crate::serve::demo_tls;
 
 /// Whether the nodes have TLS. Only environment variables, which they inherit, can switch it off.
 pub(super) fn is_wanted() -> Result<bool> {
-    let mut config = load(&Settings { config: None, data: None, set: Vec::new() }, None)?;
+    let mut config = load(&Settings::default())?;
     apply_demo_defaults(&mut config);
     Ok(config.local.tls.mode != tls::Mode::Off)
 }

@@ -11,7 +11,7 @@ use crate::arguments::Settings;
 /// Asks the venues for the instruments that the nodes are going to define.
 pub(super) fn instruments(flags: &MirrorFlags) -> Result<Vec<Instrument>> {
     let settings = Settings { config: None, data: None, set: flags.set.clone() };
-    let mut feed = crate::commands::load(&settings, None)?.local.feed;
+    let mut feed = crate::commands::load(&settings)?.local.feed;
     if flags.mirror.is_empty() {
         return Ok(Vec::new());
     }

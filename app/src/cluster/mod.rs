@@ -169,10 +169,7 @@ fn prepare(
     venue.add_market(market, !folder.join("node-1").exists())?;
     venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;
-    let config = crate::commands::load(
-        &arguments::Settings { config: None, data: None, set: Vec::new() },
-        None,
-    )?;
+    let config = crate::commands::load(&arguments::Settings::default())?;
     let has_fix = config.local.demo_extras.fix;
     if has_tls || has_fix {
         venue.add_ed25519_key()?;

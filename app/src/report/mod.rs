@@ -30,7 +30,7 @@ const PROGRESS_BYTES_MIN: u64 = 64 << 20;
 /// Follows the exchange of a data folder, or reads the logs of a stopped one to their end. `None` with
 /// `--forget`, which writes nothing.
 pub fn run(args: &arguments::RunReport, signals: &Signals) -> Result<Option<ReportStats>> {
-    let local = load(&args.settings, None)?.local;
+    let local = load(&args.settings)?.local;
     let mut settings = local.report;
     settings.url = args.url.clone().unwrap_or(settings.url);
     let data = &local.data_directory;

@@ -65,7 +65,7 @@ impl<'a> Startup<'a> {
         }
         let names =
             if args.demo || !markets.is_empty() { Names::AlsoOthers } else { Names::OfFile };
-        let mut config = load_with_names(&settings, None, names)?;
+        let mut config = load_with_names(&settings, names)?;
         config.local.chooses_core |= args.pin.core.is_some() && config.local.cores.is_empty();
         for book in &markets.feed {
             config.local.feed.sources.extend(expand_source(book)?);
