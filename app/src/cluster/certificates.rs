@@ -4,27 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use toml::{Table, Value};
 
 use super::nodes::Nodes;
-use crate::arguments::Settings;
-use crate::commands::load;
-use crate::serve::certificate::{BINANCE_NAMES, apply_demo_defaults};
 use crate::serve::demo_tls;
-
-/// Whether the nodes have TLS. Only environment variables, which they inherit, can switch it off.
-pub(super) fn is_wanted() -> Result<bool> {
-    let mut config = load(&Settings::default())?;
-    apply_demo_defaults(&mut config);
-    Ok(config.local.tls.mode != tls::Mode::Off)
-}
-
-/// The section `[tls]` of each node.
-pub(super) fn section(has_tls: bool) -> (String, Value) {
-    let mode = ("mode".to_owned(), if has_tls { "both" } else { "off" }.into());
-    let names = ("names".to_owned(), BINANCE_NAMES.to_vec().into());
-    ("tls".to_owned(), Table::from_iter([mode, names]).into())
-}
 
 /// Writes the CAs of the running nodes into one file in `folder`. Returns the variables for `demo.env`.
 pub(super) fn variables(

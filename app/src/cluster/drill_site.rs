@@ -22,13 +22,13 @@ use node::{NodeFile, runtime_folder};
 use protocol::{Price, Quantity, Stamp};
 use sdk::cluster::copy_secret;
 use sdk::{Credentials, ReservedPort, Signal};
-use toml::Table;
 
 use super::feed_ports::FeedPorts;
 use super::fix_ports::FixPorts;
 use super::mirrors;
 use super::node::Node;
 use super::nodes::Nodes;
+use super::settings::NodeSettings;
 use super::standby_ports::StandbyPorts;
 use super::venue::Venue;
 use crate::serve::bots::Bots;
@@ -79,28 +79,24 @@ pub fn start_drill_site(
         (0..count).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let listening: Vec<_> = ports.iter().map(|port| port.address).collect();
     let links = Links::open(&listening)?;
-    let settings = settings(shared, layout.symbols > 1);
+    let mut settings = NodeSettings::default();
+    // At a low rate a drill has many starts and little to keep.
+    settings.set("log", "segment_bytes", if layout.symbols > 1 { 64 << 20 } else { 8 << 20 });
+    settings.set("data", "runtime_directory", shared.display().to_string());
     let dialed = |from, to| links.proxy_address(from, to);
     let clients = (0..count).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let feed = if has_feed { FeedPorts::take(folder, count)? } else { None };
     let fix = if has_fix { FixPorts::take(folder, count)? } else { FixPorts::default() };
     let mut nodes = Nodes::new(folder, (clients, feed, fix), venue, &settings, ports, dialed)?;
+    let standby_ports = layout.has_standby.then(|| StandbyPorts::take(count + 1)).transpose()?;
     for node in &mut nodes.all {
         node.encryption = encryption;
         let file = node.config.with_extension("time");
         node.clock = faketime.map(|library| FakeClock::new(library, &file)).transpose()?;
-    }
-    nodes
-        .all
-        .iter_mut()
-        .zip(flags)
-        .for_each(|(node, flags)| node.arguments = mirrors::arguments(flags));
-    let standby_ports = layout.has_standby.then(|| StandbyPorts::take(count + 1)).transpose()?;
-    if let Some(ports) = &standby_ports {
-        nodes
-            .all
-            .iter_mut()
-            .for_each(|node| node.arguments.extend(ports.arguments(node.number, &[])));
+        node.arguments = flags.get(node.number - 1).map(mirrors::arguments).unwrap_or_default();
+        if let Some(ports) = &standby_ports {
+            node.arguments.extend(ports.arguments(node.number, &[]));
+        }
     }
     nodes.start(&mut *may_wait)?;
     if let Some(ports) = &standby_ports {
@@ -134,17 +130,6 @@ pub fn start_drill_site(
 
 fn account(trader: usize) -> String {
     format!("drill-{trader}")
-}
-
-fn settings(shared: &Path, has_high_load: bool) -> Table {
-    // At a low rate a drill has many starts and little to keep.
-    let segment_bytes = if has_high_load { 64 << 20 } else { 8 << 20 };
-    let section = |key: &str, value: toml::Value| Table::from_iter([(key.to_owned(), value)]);
-    let shared = shared.display().to_string();
-    Table::from_iter([
-        ("log".to_owned(), section("segment_bytes", segment_bytes.into()).into()),
-        ("data".to_owned(), section("runtime_directory", shared.into()).into()),
-    ])
 }
 
 /// Leaves only `secret.key` of a stopped node, as on a new machine.

@@ -7,7 +7,6 @@ use anyhow::Result;
 use itch::publisher::{Options, Sockets};
 use itch::receiver::Addresses;
 use sdk::ReservedPort;
-use toml::{Table, Value};
 
 use crate::itch::addresses;
 use crate::serve::itch_feed::has_multicast;
@@ -43,18 +42,5 @@ impl FeedPorts {
         let addresses =
             Addresses { requests: servers.clone(), snapshots: servers, ..lines.addresses() };
         Ok(Some(FeedPorts { addresses, _reserved: (lines, ports) }))
-    }
-
-    /// The section `[itch]` of the node with this number.
-    pub(super) fn section(&self, number: usize) -> Value {
-        let groups: Vec<_> = self.addresses.groups.iter().map(ToString::to_string).collect();
-        let server =
-            self.addresses.snapshots.get(number - 1).map(ToString::to_string).unwrap_or_default();
-        let rows = [
-            ("groups", groups.into()),
-            ("requests", server.clone().into()),
-            ("snapshots", server.into()),
-        ];
-        Table::from_iter(rows.map(|(key, value): (&str, Value)| (key.to_owned(), value))).into()
     }
 }

@@ -5,7 +5,6 @@ use std::path::Path;
 use anyhow::Result;
 use gateway_fix::Role;
 use sdk::ReservedPort;
-use toml::{Table, Value};
 
 use crate::serve::fix_ports::{FixAddresses, of_last_demo};
 
@@ -33,12 +32,5 @@ impl FixPorts {
             addresses.push(of_node);
         }
         Ok(FixPorts { addresses, _reserved: reserved })
-    }
-
-    /// The section `[fix]` of the node with this number.
-    pub(super) fn section(&self, number: usize) -> Option<(String, Value)> {
-        let ports = self.addresses.get(number - 1)?.iter();
-        let rows = ports.map(|(role, it)| (role.as_str().to_owned(), it.to_string().into()));
-        Some(("fix".to_owned(), Table::from_iter(rows).into()))
     }
 }

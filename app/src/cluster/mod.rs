@@ -9,6 +9,7 @@ mod fix_ports;
 mod mirrors;
 pub(crate) mod node;
 pub(crate) mod nodes;
+mod settings;
 mod standby_ports;
 pub(crate) mod venue;
 
@@ -27,18 +28,19 @@ use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
 use markets::demo::{DemoMarket, parse_pairs};
 use sdk::{ReservedPort, Rest, Signal};
-use toml::Table;
 use tracing::{info, warn};
 
 use crate::arguments;
 use crate::logging::banner;
 use crate::serve::bots::Bots;
+use crate::serve::certificate::{BINANCE_NAMES, apply_demo_defaults};
 use crate::serve::{demo, web_ui};
 pub use drill_site::start_drill_site;
 use fair_prices::FairPrices;
 use feed_ports::FeedPorts;
 use fix_ports::FixPorts;
 use nodes::Nodes;
+use settings::NodeSettings;
 use venue::Venue;
 
 /// The port of node 1. It leaves 8080 to `outcry serve`.
@@ -61,7 +63,10 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     for book in &args.feed {
         live_feed::generated::expand_source(book)?;
     }
-    let has_tls = certificates::is_wanted()?;
+    // The nodes inherit the environment variables, which can switch TLS, FIX and ITCH off.
+    let mut inherited = crate::commands::load(&arguments::Settings::default())?;
+    apply_demo_defaults(&mut inherited);
+    let has_tls = inherited.local.tls.mode != tls::Mode::Off;
     let mirrored = mirrors::instruments(&args.mirrors)?;
     let market = DemoMarket {
         named: parse_pairs(&args.symbols)?,
@@ -71,7 +76,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         moves: true,
     };
     let (mut nodes, page_token) =
-        prepare(&args.data, client_ports(args)?, (&market, &mirrored), has_tls)?;
+        prepare(&args.data, client_ports(args)?, (&market, &mirrored), &inherited.local)?;
     let mut arguments = mirrors::arguments(&args.mirrors);
     arguments.extend(args.feed.iter().map(|book| format!("--feed={book}")));
     nodes.all.iter_mut().for_each(|node| node.arguments.clone_from(&arguments));
@@ -159,7 +164,7 @@ fn prepare(
     folder: &Path,
     ports: Vec<ReservedPort>,
     (market, mirrored): (&DemoMarket, &[config::Instrument]),
-    has_tls: bool,
+    local: &config::Local,
 ) -> Result<(Nodes, String)> {
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;
@@ -169,8 +174,8 @@ fn prepare(
     venue.add_market(market, !folder.join("node-1").exists())?;
     venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;
-    let config = crate::commands::load(&arguments::Settings::default())?;
-    let has_fix = config.local.demo_extras.fix;
+    let has_tls = local.tls.mode != tls::Mode::Off;
+    let has_fix = local.demo_extras.fix;
     if has_tls || has_fix {
         venue.add_ed25519_key()?;
     }
@@ -178,18 +183,15 @@ fn prepare(
         ports.iter().map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let addresses: Vec<String> = links.iter().map(|it| it.address.to_string()).collect();
     let dialed = |_, to: usize| addresses.get(to - 1).cloned().unwrap_or_default();
-    let retention = ("retention_bytes_max".to_owned(), i64::from(demo::RETENTION_BYTES).into());
-    let limits = ("limits".to_owned(), Table::from_iter([retention]).into());
-    let cluster = [("kills".to_owned(), true.into()), ("encryption".to_owned(), "required".into())];
-    let cluster = ("cluster".to_owned(), Table::from_iter(cluster).into());
-    let faults =
-        ("faults".to_owned(), Table::from_iter([("enabled".to_owned(), true.into())]).into());
-    let server =
-        ("server".to_owned(), Table::from_iter([("request_log".to_owned(), true.into())]).into());
-    let settings =
-        Table::from_iter([limits, cluster, faults, server, certificates::section(has_tls)]);
-    let feed =
-        if config.local.demo_extras.itch { FeedPorts::take(folder, ports.len())? } else { None };
+    let mut settings = NodeSettings::default();
+    settings.set("limits", "retention_bytes_max", i64::from(demo::RETENTION_BYTES));
+    settings.set("cluster", "kills", true);
+    settings.set("cluster", "encryption", "required");
+    settings.set("faults", "enabled", true);
+    settings.set("server", "request_log", true);
+    settings.set("tls", "mode", if has_tls { "both" } else { "off" });
+    settings.set("tls", "names", BINANCE_NAMES.to_vec());
+    let feed = if local.demo_extras.itch { FeedPorts::take(folder, ports.len())? } else { None };
     let fix = FixPorts::take(folder, if has_fix { ports.len() } else { 0 })?;
     Ok((Nodes::new(folder, (ports, feed, fix), venue, &settings, links, dialed)?, page_token))
 }

@@ -8,8 +8,8 @@ use anyhow::{Context, Result, bail, ensure};
 use drill::FakeClock;
 use replication::Encryption;
 use sdk::{Process, ReservedPort, Signal, StartError, this_program};
-use toml::{Table, Value};
 
+use super::settings::NodeSettings;
 use super::venue::Venue;
 
 /// How long a node may take until it serves. With an empty disk it must execute the whole log first.
@@ -40,28 +40,20 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// A node in `folder` that does not run. `settings` are sections of its configuration.
+    /// A node in `folder` that does not run.
     pub(crate) fn new(
         folder: &Path,
         number: usize,
         port: ReservedPort,
         venue: &Venue,
-        mut settings: Table,
+        mut settings: NodeSettings,
     ) -> Result<Node> {
         let path = |suffix: &str| folder.join(format!("node-{number}{suffix}"));
         let (data, config) = (path(""), path(".toml"));
-        let text = |value: &Path| Value::from(value.display().to_string());
-        let section = |key: &str, value: Value| Table::from_iter([(key.to_owned(), value)]);
-        let server = Table::from_iter([
-            ("listen".to_owned(), Value::from(port.address.to_string())),
-            ("connects_per_five_minutes".to_owned(), Value::from(0)),
-        ]);
-        let server_section = settings.entry("server").or_insert_with(|| Table::new().into());
-        server_section.as_table_mut().context("server is a section")?.extend(server);
-        let data_section = settings.entry("data").or_insert_with(|| Table::new().into());
-        let data_section = data_section.as_table_mut().context("data is a section")?;
-        data_section.extend(section("directory", text(&data)));
-        venue.write(&config, settings)?;
+        settings.set("server", "listen", port.address.to_string());
+        settings.set("server", "connects_per_five_minutes", 0);
+        settings.set("data", "directory", data.display().to_string());
+        venue.write(&config, settings.into_sections())?;
         let log = path(".log");
         Ok(Node {
             number,

@@ -6,11 +6,11 @@ use anyhow::{Context, Result};
 use drill::ClusterClient;
 use sdk::cluster::{SECRET_FILE, copy_secret, peers};
 use sdk::{ReservedPort, Signal};
-use toml::Table;
 
 use super::feed_ports::FeedPorts;
 use super::fix_ports::FixPorts;
 use super::node::Node;
+use super::settings::NodeSettings;
 use super::venue::Venue;
 
 pub(crate) struct Nodes {
@@ -30,25 +30,28 @@ impl Nodes {
         folder: &Path,
         (ports, feed, fix): (Vec<ReservedPort>, Option<FeedPorts>, FixPorts),
         venue: Venue,
-        settings: &Table,
+        settings: &NodeSettings,
         links: Vec<ReservedPort>,
         dialed: impl Fn(usize, usize) -> String,
     ) -> Result<Nodes> {
         let mut all = Vec::new();
         let count = ports.len();
         let clients: Vec<String> = ports.iter().map(|port| port.address.to_string()).collect();
-        for (port, number) in ports.into_iter().zip(1..) {
+        for (port, number) in ports.into_iter().zip(1..=count) {
             let mut own = settings.clone();
-            own.extend(feed.iter().map(|feed| ("itch".to_owned(), feed.section(number))));
-            own.extend(fix.section(number));
+            if let Some(FeedPorts { addresses, .. }) = &feed {
+                let groups = Vec::from_iter(addresses.groups.iter().map(ToString::to_string));
+                own.set("itch", "groups", groups);
+                own.set("itch", "requests", addresses.requests[number - 1].to_string());
+                own.set("itch", "snapshots", addresses.snapshots[number - 1].to_string());
+            }
+            for (role, address) in fix.addresses.get(number - 1).into_iter().flatten() {
+                own.set("fix", role.as_str(), address.to_string());
+            }
             if count > 1 {
-                let nodes = peers(number, &links, |other| dialed(number, other));
-                let cluster_section = own.entry("cluster").or_insert_with(|| Table::new().into());
-                cluster_section.as_table_mut().context("cluster is a section")?.extend([
-                    ("node".to_owned(), i64::try_from(number)?.into()),
-                    ("nodes".to_owned(), nodes.into()),
-                    ("addresses".to_owned(), clients.clone().into()),
-                ]);
+                own.set("cluster", "node", i64::try_from(number)?);
+                own.set("cluster", "nodes", peers(number, &links, |other| dialed(number, other)));
+                own.set("cluster", "addresses", clients.clone());
             }
             all.push(Node::new(folder, number, port, &venue, own)?);
         }
