@@ -2,13 +2,17 @@
 
 use accounts::{Order, OrderList};
 use anyhow::Result;
-use engine::{Engine, OpenOrder};
+use engine::{Engine, Level, OpenOrder};
 use itch::Translator;
 use marketdata::orders::{OrderBooks, RestoredOrder};
 use node::offline::{Folder, load};
 use node::venue::VenueState;
-use protocol::event::{BalanceChanged, OrderAcceptedWithTerms, OrderListAccepted};
-use protocol::{Event, ExecutionId, InstrumentId, OrderStatus, Quantity, Side, Stamp, TimeInForce};
+use protocol::event::{BalanceChanged, BookChanged, OrderAcceptedWithTerms, OrderListAccepted};
+use protocol::instrument::Symbol;
+use protocol::{
+    Event, ExecutionId, InstrumentId, LevelQuantity, OrderStatus, Quantity, Side, Stamp,
+    TimeInForce,
+};
 use store::SnapshotFacts;
 
 /// The oldest snapshot at or after `wanted`, else the newest one that the log reaches.
@@ -31,6 +35,13 @@ pub(crate) fn snapshot(
         }
     }
     newest.map(|(facts, bytes)| Ok((facts, load(&facts, &bytes)?))).transpose()
+}
+
+pub(crate) fn no_snapshot_reaches(begins_at: u64) -> String {
+    format!(
+        "the event log begins at position {begins_at} and no snapshot reaches it: \
+         `outcry verify` says what is there"
+    )
 }
 
 /// The open orders and order lists in an engine's state.
@@ -80,7 +91,10 @@ fn order(open: &OpenOrder) -> Order {
     order
 }
 
-pub(crate) fn balances(engine: &Engine, state: &VenueState, events: &mut Vec<Event>) {
+/// The venue, the balances and the positions.
+pub(crate) fn describe(engine: &Engine, state: &VenueState) -> Vec<Event> {
+    let mut events = Vec::new();
+    engine.describe(&mut events);
     let assets = state.assets();
     for account in state.accounts.values().map(|it| it.id) {
         for asset in assets.clone() {
@@ -88,6 +102,21 @@ pub(crate) fn balances(engine: &Engine, state: &VenueState, events: &mut Vec<Eve
             if !free.is_zero() || !locked.is_zero() {
                 events.push(BalanceChanged { account, asset, free, locked }.into());
             }
+        }
+    }
+    engine.describe_positions(&mut events);
+    events
+}
+
+/// Adds the price levels of a symbol, if the engine has it.
+pub(crate) fn add_levels(engine: &Engine, symbol: &Symbol, events: &mut Vec<Event>) {
+    let Some(instrument) = engine.instrument_named(symbol) else { return };
+    let Some(book) = engine.order_book(instrument) else { return };
+    let update = book.last_update();
+    for side in [Side::Buy, Side::Sell] {
+        for Level { price, quantity, orders } in book.levels(side) {
+            let quantity = LevelQuantity::new(quantity);
+            events.push(BookChanged { instrument, update, side, price, quantity, orders }.into());
         }
     }
 }

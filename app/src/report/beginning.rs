@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result};
 use history::InitialState;
 use node::offline::Folder;
 use node::venue::VenueState;
@@ -10,7 +10,7 @@ use protocol::AccountId;
 use store::reader::Cursor;
 use store::segment::LogKind;
 
-use crate::snapshot_state::{OpenOrderSet, balances, open_orders, snapshot};
+use crate::snapshot_state::{OpenOrderSet, describe, no_snapshot_reaches, open_orders, snapshot};
 
 /// `None` if the log still has its first event.
 pub(super) fn find(data: &Path) -> Result<Option<InitialState>> {
@@ -22,29 +22,16 @@ pub(super) fn find(data: &Path) -> Result<Option<InitialState>> {
         return Ok(None);
     }
     let found = snapshot(&folder, begins_at, begins_at)?;
-    ensure!(
-        found.is_some(),
-        "the event log begins at position {begins_at} and no snapshot reaches it: \
-         `outcry verify` says what is there"
-    );
-    Ok(found.map(|(facts, engine)| {
-        let state = VenueState::of(&engine);
-        let (mut events, mut exchange) = (Vec::new(), Vec::new());
-        engine.describe(&mut events);
-        balances(&engine, &state, &mut events);
-        engine.describe_positions(&mut events);
-        for asset in state.assets() {
-            let (free, _) = engine.balance(AccountId::VENUE, asset);
-            exchange.push((asset, free));
-        }
-        let OpenOrderSet { orders, lists } = open_orders(&engine);
-        InitialState {
-            cursor: Cursor { sequence: facts.sequence, hash: facts.events_hash },
-            stamp: engine.now(),
-            events,
-            exchange,
-            orders,
-            lists,
-        }
+    let (facts, engine) = found.with_context(|| no_snapshot_reaches(begins_at))?;
+    let state = VenueState::of(&engine);
+    let free_of_exchange = |asset| (asset, engine.balance(AccountId::VENUE, asset).0);
+    let OpenOrderSet { orders, lists } = open_orders(&engine);
+    Ok(Some(InitialState {
+        cursor: Cursor { sequence: facts.sequence, hash: facts.events_hash },
+        stamp: engine.now(),
+        events: describe(&engine, &state),
+        exchange: state.assets().map(free_of_exchange).collect(),
+        orders,
+        lists,
     }))
 }

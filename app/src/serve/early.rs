@@ -20,8 +20,7 @@ use node::venue::VenueState;
 
 use super::gateway_thread::gateway_options;
 use super::host;
-use super::read_models::ReadModels;
-use super::read_models::read_until;
+use super::read_models::{ReadModels, read_until};
 use super::start::Startup;
 use super::threads::{joined, spawn};
 use super::views::Rebuild;
@@ -51,21 +50,17 @@ impl EarlyViews {
         }
         let host = host::without_node(Sealer::open(start.data()).ok()??);
         let mut models = empty_models(start, host);
-        let Rebuild { data, replay_bytes_max, prefers_saved: prefers_kept, .. } =
-            start.rebuild(&readers);
-        let (data, stop) = (data.to_owned(), Arc::<AtomicBool>::default());
+        let replay_bytes_max = start.config.local.replay_bytes_max;
+        let data = start.data().to_owned();
+        let stop = Arc::<AtomicBool>::default();
         let stopped = Arc::clone(&stop);
         let is_in_cluster = !start.is_single_node();
         let thread = spawn("views", move || {
             if is_in_cluster {
                 platform::process::lower_thread_priority();
             }
-            let rebuild = Rebuild {
-                data: &data,
-                readers: &readers,
-                replay_bytes_max,
-                prefers_saved: prefers_kept,
-            };
+            let rebuild =
+                Rebuild { data: &data, readers: &readers, replay_bytes_max, prefers_saved: false };
             let mut state = VenueState::default();
             let mut reader = rebuild.begin(&mut models, &mut state)?;
             read_until(&mut reader, &mut models, &mut state, &stopped)?;

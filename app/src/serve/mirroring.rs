@@ -12,14 +12,14 @@ use marketdata::mirror::Speed;
 use mirror::{LiveMirrors, MirrorStatus, Mirrors, Player, RecordedFeed, has_recorded_book};
 use node::{Node, NodeHandle, RunningNode};
 use platform::thread_names;
-use protocol::event::BookChanged;
+use protocol::Event;
 use protocol::rules::LEADER_SLOT;
-use protocol::{Event, LevelQuantity, Side};
 use tracing::warn;
 
 use super::sources::Sources;
 use super::start::Startup;
 use super::threads::{joined, spawn};
+use crate::snapshot_state::add_levels;
 
 const SLOT: u8 = *EXTERNAL_SLOTS.end() + 1;
 const _: () = assert!(SLOT < LEADER_SLOT);
@@ -119,16 +119,8 @@ fn recorded_feed(start: &Startup<'_>, sources: &Sources) -> Result<Option<Record
 fn current_state(engine: &Engine, sources: &Sources) -> Vec<Event> {
     let mut events = Vec::new();
     engine.describe(&mut events);
-    for instrument in
-        sources.instruments.iter().filter_map(|it| engine.instrument_named(&it.symbol))
-    {
-        let Some(book) = engine.order_book(instrument) else { continue };
-        for &side in Side::ALL {
-            events.extend(book.levels(side).map(|engine::Level { price, quantity, orders }| {
-                let (update, quantity) = (book.last_update(), LevelQuantity::new(quantity));
-                Event::from(BookChanged { instrument, update, side, price, quantity, orders })
-            }));
-        }
+    for instrument in &sources.instruments {
+        add_levels(engine, &instrument.symbol, &mut events);
     }
     events
 }

@@ -15,7 +15,7 @@ use pnl::{EventTracker, Ratio, RejectedOrders, Summary, Tracker, default_quote};
 use store::reader::Cursor;
 
 use super::read_models::begins_at;
-use crate::snapshot_state::{balances, snapshot};
+use crate::snapshot_state::{describe, snapshot};
 
 /// The number of accounts whose progress is kept. The one that was requested longest ago is read anew.
 const ACCOUNTS_MAX: usize = 64;
@@ -88,10 +88,8 @@ impl PerformanceReader {
         }
         let (facts, engine) = snapshot(&folder, 0, begins_at)?
             .context("no snapshot reaches the event log: `outcry verify` says what is there")?;
-        let (state, mut events) = (VenueState::of(&engine), Vec::new());
-        engine.describe(&mut events);
-        balances(&engine, &state, &mut events);
-        engine.describe_positions(&mut events);
+        let state = VenueState::of(&engine);
+        let events = describe(&engine, &state);
         events.iter().for_each(|event| progress.tracker.apply(event, engine.now()));
         progress.is_truncated = state.accounts.keys().any(|it| it.as_str() == progress.key.0);
         progress.read(EventReader::from_position(&self.readers, facts.events_position)?)

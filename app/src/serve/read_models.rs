@@ -14,15 +14,14 @@ use gateway_core::{Host, Options, Views};
 use gateway_fix::SessionStore;
 use history_files::HistoryWriter;
 use marketdata::{Bucket, Market};
-use protocol::event::{BookChanged, CommandBegan};
-use protocol::rules::RULES_FIX;
-use protocol::{Event, LevelQuantity, Origin, Sequence, Side, Stamp};
-use store::segment::LogKind;
-
 use node::offline::Folder;
 use node::venue::VenueState;
+use protocol::event::CommandBegan;
+use protocol::rules::RULES_FIX;
+use protocol::{Event, Origin, Sequence, Stamp};
+use store::segment::LogKind;
 
-use crate::snapshot_state::{OpenOrderSet, balances, open_orders, order_books};
+use crate::snapshot_state::{OpenOrderSet, add_levels, describe, open_orders, order_books};
 
 /// A rebuild checks for a stop signal after this many events.
 pub(super) const EVENTS_PER_POLL: usize = 65_536;
@@ -106,12 +105,11 @@ pub(super) fn begins_at(folder: &Folder) -> Result<u64> {
 /// Restores the views from an engine's state: the venue, balances, open orders and books. That state has no
 /// trade history.
 pub(super) fn restore(engine: &Engine, models: &mut ReadModels, state: &mut VenueState) {
-    let mut events = Vec::new();
-    engine.describe(&mut events);
     *state = VenueState::of(engine);
-    balances(engine, state, &mut events);
-    engine.describe_positions(&mut events);
-    books(engine, state, &mut events);
+    let mut events = describe(engine, state);
+    for symbol in state.instruments.keys() {
+        add_levels(engine, symbol, &mut events);
+    }
     let stamp = engine.now();
     begin_with(&events, engine.last_sequence(), stamp, models);
     let OpenOrderSet { orders, lists } = open_orders(engine);
@@ -130,23 +128,6 @@ fn references(engine: &Engine, state: &VenueState, market: &mut Market) {
         let buckets = engine.reference_buckets(instrument);
         let buckets = buckets.map(|(open, count, sum)| Bucket { open, count, sum: sum as i128 });
         assert!(market.restore_reference(instrument, buckets), "the engine's buckets rise");
-    }
-}
-
-fn books(engine: &Engine, state: &VenueState, events: &mut Vec<Event>) {
-    let instruments = state.instruments.keys().filter_map(|it| engine.instrument_named(it));
-    for instrument in instruments {
-        let Some(book) = engine.order_book(instrument) else { continue };
-        let update = book.last_update();
-        for side in [Side::Buy, Side::Sell] {
-            for level in book.levels(side) {
-                let price = level.price;
-                let orders = level.orders;
-                let quantity = LevelQuantity::new(level.quantity);
-                let change = BookChanged { instrument, update, side, price, quantity, orders };
-                events.push(change.into());
-            }
-        }
     }
 }
 

@@ -10,16 +10,15 @@ use bus::{EventReader, LoggedEvent, Readers, SavedViews, ViewParts};
 use history_files::SavedFiles;
 use marketdata::Market;
 use marketdata::orders::OrderBooks;
+use node::offline::{Folder, load};
+use node::venue::VenueState;
 use protocol::{InstrumentId, Sequence, Stamp};
 use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
-use node::offline::{Folder, load};
-use node::venue::VenueState;
-
 use super::history_repair;
 use super::read_models::{ReadModels, begin_with, begins_at, restore};
-use crate::snapshot_state::{order_books, snapshot};
+use crate::snapshot_state::{no_snapshot_reaches, order_books, snapshot};
 
 /// The inputs that decide where rebuilding begins.
 pub(super) struct Rebuild<'a> {
@@ -139,13 +138,6 @@ impl Rebuild<'_> {
         models.views.order_books_loaded_to = Sequence(sequence.max(saved.sequence));
         Ok(())
     }
-}
-
-fn no_snapshot_reaches(begins_at: u64) -> String {
-    format!(
-        "the event log begins at position {begins_at} and no snapshot reaches it: \
-         `outcry verify` says what is there"
-    )
 }
 
 /// Loads the saved parts into empty views, except for the order-by-order books. Returns `None`, and loads
