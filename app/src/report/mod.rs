@@ -3,7 +3,7 @@
 mod beginning;
 pub(crate) mod serving;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result};
@@ -48,8 +48,10 @@ pub fn run(args: &arguments::RunReport, signals: &Signals) -> Result<Option<Repo
         }
         false => info!("{name} follows the exchange of {}", data.display()),
     }
-    let mut watch = ProcessWatch { data, signals, progress: Progress::new("outcry: report", true) };
-    let done = follow(&source, &target, &mut watch)?;
+    let progress = Progress::new("outcry: report", true);
+    let directive =
+        || if signals.stop.load(Ordering::Acquire) { Directive::Stop } else { Directive::Continue };
+    let done = follow(&source, &target, &mut Host { data: data.clone(), progress, directive })?;
     let ReportStats { progress, rows } = done;
     info!("{name} has all up to command {}, {rows} rows are new", progress.sequence);
     Ok(Some(done))
@@ -147,19 +149,16 @@ fn offline_readers(data: &Path) -> Result<Readers> {
     folder.readers(cursors.reader())
 }
 
-/// The report's hooks when it runs as a separate process.
-struct ProcessWatch<'a> {
-    data: &'a Path,
-    signals: &'a Signals,
+struct Host<D> {
+    data: PathBuf,
     progress: Progress,
+    /// Says whether the report goes on.
+    directive: D,
 }
 
-impl ReportHost for ProcessWatch<'_> {
+impl<D: Fn() -> Directive> ReportHost for Host<D> {
     fn directive(&self) -> Directive {
-        match self.signals.stop.load(Ordering::Acquire) {
-            true => Directive::Stop,
-            false => Directive::Continue,
-        }
+        (self.directive)()
     }
 
     fn log(&mut self, text: &str) {
@@ -167,20 +166,16 @@ impl ReportHost for ProcessWatch<'_> {
     }
 
     fn progress(&mut self, done: u64, all: u64, sequence: u64) {
-        show(&mut self.progress, done, all, sequence);
+        if all.saturating_sub(done) >= PROGRESS_BYTES_MIN {
+            self.progress.show(done, all, sequence);
+        } else {
+            self.progress.end();
+        }
     }
 
     fn initial_state(
         &mut self,
     ) -> Result<Option<InitialState>, Box<dyn std::error::Error + Send + Sync>> {
-        Ok(beginning::find(self.data)?)
-    }
-}
-
-fn show(progress: &mut Progress, done: u64, all: u64, sequence: u64) {
-    if all.saturating_sub(done) >= PROGRESS_BYTES_MIN {
-        progress.show(done, all, sequence);
-    } else {
-        progress.end();
+        Ok(beginning::find(&self.data)?)
     }
 }

@@ -1,6 +1,7 @@
 //! The report that runs inside `serve`, on its own thread.
 
-use std::path::{Path, PathBuf};
+use std::cell::LazyCell;
+use std::path::Path;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
@@ -11,12 +12,12 @@ use bus::Readers;
 use cli_support::progress::Progress;
 use config::LogFormat;
 use config::local::ReportSettings;
-use history::{Directive, InitialState, ReportHost, Source, Target, follow};
+use history::{Directive, ReportHost, Source, Target, follow};
 use node::DataDir;
 use store::Reporter;
 use tracing::{error, warn};
 
-use super::{beginning, show, target};
+use super::{Host, target};
 use crate::logging;
 
 /// How long the shutdown of `serve` waits for all rows to be written. The next start writes the rest.
@@ -66,17 +67,16 @@ impl RunningReport {
             reporters: data_dir.reporters,
         };
         let request = Arc::new(AtomicU8::new(GO_ON));
-        let watch = ThreadWatch {
+        let mut host = Host {
             data: data.to_path_buf(),
-            request: Arc::clone(&request),
-            ends_at: None.into(),
+            directive: directive_of(Arc::clone(&request)),
             progress: match logging::format() {
                 LogFormat::Text => Progress::always("outcry: report"),
                 LogFormat::Json => Progress::new("outcry: report", false),
             },
         };
         let thread = thread::Builder::new().name("report".to_owned());
-        let thread = thread.spawn(move || run_report(source, &target, watch, &failure));
+        let thread = thread.spawn(move || run_report(source, &target, &mut host, &failure));
         Ok(Some(RunningReport { thread: Some(thread.context("cannot start a thread")?), request }))
     }
 
@@ -107,47 +107,26 @@ impl Drop for RunningReport {
     }
 }
 
-fn run_report(source: Source, target: &Target, mut watch: ThreadWatch, failure: &OnceLock<String>) {
+fn run_report(
+    source: Source,
+    target: &Target,
+    host: &mut impl ReportHost,
+    failure: &OnceLock<String>,
+) {
     platform::process::lower_thread_priority();
-    if let Err(error) = follow(&source, target, &mut watch) {
+    if let Err(error) = follow(&source, target, host) {
         let text =
             failure.get_or_init(|| format!("the report has ended, the exchange goes on: {error}"));
         error!("{text}");
     }
 }
 
-/// The report's hooks when it runs on a thread of `serve`.
-struct ThreadWatch {
-    data: PathBuf,
-    request: Arc<AtomicU8>,
-    /// The deadline for finishing, set once the request to finish is noticed.
-    ends_at: std::cell::Cell<Option<Instant>>,
-    progress: Progress,
-}
-
-impl ReportHost for ThreadWatch {
-    fn directive(&self) -> Directive {
-        match self.request.load(Ordering::Acquire) {
-            GO_ON => return Directive::Continue,
-            STOP => return Directive::Stop,
-            _ => {}
-        }
-        let ends_at = self.ends_at.get().unwrap_or_else(|| Instant::now() + FINISH_MAX);
-        self.ends_at.set(Some(ends_at));
-        if Instant::now() < ends_at { Directive::Finish } else { Directive::Stop }
-    }
-
-    fn log(&mut self, text: &str) {
-        warn!("{text}");
-    }
-
-    fn progress(&mut self, done: u64, all: u64, sequence: u64) {
-        show(&mut self.progress, done, all, sequence);
-    }
-
-    fn initial_state(
-        &mut self,
-    ) -> Result<Option<InitialState>, Box<dyn std::error::Error + Send + Sync>> {
-        Ok(beginning::find(&self.data)?)
+/// The time for finishing counts from when the report notices that request.
+fn directive_of(request: Arc<AtomicU8>) -> impl Fn() -> Directive {
+    let finishing_since = LazyCell::new(Instant::now);
+    move || match request.load(Ordering::Acquire) {
+        GO_ON => Directive::Continue,
+        FINISH if finishing_since.elapsed() < FINISH_MAX => Directive::Finish,
+        _ => Directive::Stop,
     }
 }
