@@ -249,6 +249,14 @@ pub(crate) fn running_at(base: &str) -> Option<(Exchange, Variables)> {
     })
 }
 
+/// Each node with the suffix of its variables. The first one comes without a suffix, and if there are several, all follow
+/// with their numbers.
+pub(crate) fn with_suffixes<T>(nodes: &[T]) -> impl Iterator<Item = (&T, String)> {
+    let numbered = nodes.iter().zip(1..).filter(|_| nodes.len() > 1);
+    let numbered = numbered.map(|(node, number)| (node, format!("_{number}")));
+    nodes.first().map(|first| (first, String::new())).into_iter().chain(numbered)
+}
+
 /// The addresses of an exchange's nodes, by number.
 pub(crate) fn node_bases(variables: &Variables) -> Vec<String> {
     let mut bases: Vec<&str> =

@@ -8,13 +8,14 @@ use anyhow::{Context, Result};
 use config::contract::DEMO_WALLET;
 use config::{Config, Instrument};
 use markets::demo::{DemoMarket, VENUE};
+use markets::demo_account::ACCOUNT;
 use markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS, generated_funds};
 use protocol::Amount;
 use sdk::Credentials;
 use toml::{Table, Value};
 
 use crate::serve::demo;
-use crate::serve::demo_tls::{self, Ed25519Key};
+use crate::serve::demo_tls::Ed25519Key;
 
 /// **Invariants:** the first key of every account is an HMAC key, and `admin.token` is set.
 #[derive(Debug, Clone)]
@@ -135,13 +136,13 @@ impl Venue {
 
     /// The Ed25519 key of account A, which is derived from its secret.
     pub(crate) fn ed25519_key(&self) -> Result<Ed25519Key> {
-        Ed25519Key::derive(self.credentials(demo_tls::ACCOUNT)?.secret.as_bytes())
+        Ed25519Key::derive(self.credentials(ACCOUNT)?.secret.as_bytes())
     }
 
     /// Adds that key, unless the account has it.
     pub(crate) fn add_ed25519_key(&mut self) -> Result<()> {
         let Ed25519Key { key, public, .. } = self.ed25519_key()?;
-        let account = self.accounts().find(|it| name_of(it) == Some(demo_tls::ACCOUNT));
+        let account = self.accounts().find(|it| name_of(it) == Some(ACCOUNT));
         let keys = account.and_then(|it| it.get_mut("key")?.as_array_mut());
         let keys = keys.context("account A has no keys")?;
         keys.retain(|it| it.get("key").and_then(Value::as_str) != Some(&key));
@@ -171,13 +172,7 @@ impl Venue {
     }
 
     pub(crate) fn keys(&self) -> Result<demo::Keys> {
-        Ok(demo::Keys {
-            a: self.credentials("demo-a")?,
-            b: self.credentials("demo-b")?,
-            maker: self.credentials("demo-maker")?,
-            noise: self.credentials("demo-noise")?,
-            taker: self.credentials("demo-taker")?,
-        })
+        demo::Keys::of(|name| self.credentials(name))
     }
 
     /// Generates a web UI token that is valid for this run only.

@@ -8,6 +8,8 @@ use anyhow::{Context, Result};
 use cli_support::open::Variables;
 use itch::receiver::Addresses;
 
+use crate::contact::with_suffixes;
+
 const GROUP_VARIABLES: [&str; 2] = ["ITCH_GROUP", "ITCH_GROUP_B"];
 const REQUEST_VARIABLE: &str = "ITCH_REQUEST";
 const SNAPSHOT_VARIABLE: &str = "ITCH_SNAPSHOT";
@@ -43,11 +45,9 @@ pub(crate) fn variables(addresses: &Addresses) -> Vec<(String, String)> {
     for (name, servers) in
         [(REQUEST_VARIABLE, &addresses.requests), (SNAPSHOT_VARIABLE, &addresses.snapshots)]
     {
-        lines.extend(servers.first().map(|first| (name.to_owned(), first.to_string())));
-        let numbered = servers.iter().zip(1..).filter(|_| servers.len() > 1);
-        lines.extend(
-            numbered.map(|(server, number)| (format!("{name}_{number}"), server.to_string())),
-        );
+        for (server, suffix) in with_suffixes(servers) {
+            lines.push((format!("{name}{suffix}"), server.to_string()));
+        }
     }
     lines
 }

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::atomic_file::write_atomically;
+use cli_support::text::decimal;
 use config::Config;
 use markets::demo::QUIET_SYMBOL;
 use node::seal::{Sealer, random_bytes, write_key};
@@ -44,6 +45,18 @@ pub(crate) struct Keys {
     pub maker: Credentials,
     pub noise: Credentials,
     pub taker: Credentials,
+}
+
+impl Keys {
+    pub(crate) fn of(key_of_account: impl Fn(&str) -> Result<Credentials>) -> Result<Keys> {
+        Ok(Keys {
+            a: key_of_account("demo-a")?,
+            b: key_of_account("demo-b")?,
+            maker: key_of_account("demo-maker")?,
+            noise: key_of_account("demo-noise")?,
+            taker: key_of_account("demo-taker")?,
+        })
+    }
 }
 
 /// The commands that add the missing keys.
@@ -88,13 +101,7 @@ pub(super) fn keys(state: &VenueState, sealer: &Sealer) -> Result<Keys> {
         let secret = std::str::from_utf8(secret.as_bytes()).context("a secret that is no text")?;
         anyhow::Ok(Credentials::new(key.as_str(), secret))
     };
-    Ok(Keys {
-        a: open("demo-a")?,
-        b: open("demo-b")?,
-        maker: open("demo-maker")?,
-        noise: open("demo-noise")?,
-        taker: open("demo-taker")?,
-    })
+    Keys::of(open)
 }
 
 /// Generates 64 random letters and digits.
@@ -130,8 +137,7 @@ pub(super) fn admin_token(data: &Path) -> Result<String> {
 pub(crate) fn reference_price(demo: &Config) -> String {
     let mut definitions = demo.venue.instruments.iter().map(|it| &it.definition);
     let quiet = definitions.find(|it| it.symbol.as_str() == QUIET_SYMBOL);
-    let price = quiet.map_or(Price::ZERO, |it| it.reference_price).to_string();
-    price.trim_end_matches('0').trim_end_matches('.').to_owned()
+    decimal(quiet.map_or(Price::ZERO, |quiet| quiet.reference_price))
 }
 
 /// `FUTURES_SYMBOL`, if the contract that no bot trades is among these symbols of `/fapi`.

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
+use markets::demo_account::ACCOUNT;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
@@ -11,8 +12,8 @@ use ring::digest::{SHA512, digest};
 use ring::signature::{Ed25519KeyPair, KeyPair};
 
 use super::demo::{to_alphanumeric, write_private};
+use crate::contact::with_suffixes;
 
-pub(crate) const ACCOUNT: &str = "demo-a";
 const FILE_NAME: &str = "demo-a.ed25519.pem";
 /// The DER before the 32 bytes of a public key, and before those of a private key in PKCS #8 version 1
 /// (RFC 8410). Some libraries reject version 2, which `ring` would write.
@@ -81,11 +82,7 @@ pub(crate) fn variables(
     ca_file: Option<&Path>,
 ) -> Result<Vec<(String, String)>> {
     let mut variables = Vec::new();
-    let numbered = addresses.iter().zip(1..).filter(|_| addresses.len() > 1);
-    let numbered = numbered.map(|(address, number)| (address, format!("_{number}")));
-    for (address, suffix) in
-        addresses.first().map(|it| (it, String::new())).into_iter().chain(numbered)
-    {
+    for (address, suffix) in with_suffixes(addresses) {
         variables.push((format!("BASE_HTTPS{suffix}"), format!("https://{address}")));
         variables.push((format!("BASE_WSS{suffix}"), format!("wss://{address}")));
     }

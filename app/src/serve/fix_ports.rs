@@ -8,6 +8,7 @@ use cli_support::open::Variables;
 use gateway_fix::Role;
 
 use super::start::Startup;
+use crate::contact::with_suffixes;
 use crate::logging::banner;
 
 /// The addresses of one gateway's ports.
@@ -57,10 +58,8 @@ pub(crate) fn of_last_demo(folder: &Path, role: Role, node: Option<usize>) -> Op
 
 /// Returns the lines for `demo.env`. With several nodes, the unnumbered variables refer to the first.
 pub(crate) fn variables(nodes: &[FixAddresses]) -> Vec<(String, String)> {
-    let numbered = nodes.iter().zip(1..).filter(|_| nodes.len() > 1);
-    let numbered = numbered.map(|(ports, number)| (ports, format!("_{number}")));
     let mut lines = Vec::new();
-    for (ports, suffix) in nodes.first().map(|it| (it, String::new())).into_iter().chain(numbered) {
+    for (ports, suffix) in with_suffixes(nodes) {
         for (role, address) in ports {
             lines.push((format!("{}{suffix}", variable(*role)), address.to_string()));
         }
