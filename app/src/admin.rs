@@ -16,11 +16,7 @@ const CHANGE: Purpose = Purpose::Change(Role::Cluster);
 
 /// Prints one line per node, and then what the loss of one more node would mean.
 pub fn cluster_status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
-    let state = AdminClient::of(settings, Purpose::Watch(Role::Cluster))?.request(
-        "GET",
-        "cluster",
-        &Value::Null,
-    )?;
+    let state = AdminClient::of(settings, Purpose::Watch(Role::Cluster))?.get("cluster")?;
     Ok(write!(out, "{}", status_text(&state))?)
 }
 
@@ -35,18 +31,13 @@ pub fn lead(settings: &Settings, node: u8, out: &mut dyn Write) -> Result<()> {
 pub fn remove(settings: &Settings, node: u8, out: &mut dyn Write) -> Result<()> {
     let body = json!({ "node": node });
     let state = AdminClient::of(settings, CHANGE)?.post_to_leader("cluster/remove", &body)?;
-    Ok(write!(
-        out,
-        "node {node} is removed
-{}",
-        status_text(&state)
-    )?)
+    Ok(write!(out, "node {node} is removed\n{}", status_text(&state))?)
 }
 
 /// Prints where each node's log ends, and recovers the cluster from the longest log.
 pub fn recover(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<()> {
     let contact = AdminClient::of(settings, CHANGE)?;
-    for member in members(&contact.request("GET", "cluster", &Value::Null)?) {
+    for member in members(&contact.get("cluster")?) {
         let (node, last) = (&member["node"], &member["lastFrame"]);
         match last.is_null() {
             true => writeln!(out, "node {node}  does not respond")?,

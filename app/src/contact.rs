@@ -1,7 +1,7 @@
 //! The addresses and the token of a running exchange, and a client of its admin API.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -64,8 +64,20 @@ impl Contact {
         found
     }
 
+    /// For a command without `--set`. The environment's settings count only with `--config`.
+    pub(crate) fn of_flags(
+        config: Option<PathBuf>,
+        data: Option<PathBuf>,
+        purpose: Purpose,
+    ) -> Result<Contact> {
+        if config.is_none() {
+            return Contact::of_exchange(choose(data.as_deref(), purpose)?, purpose);
+        }
+        Contact::of(&Settings { config, data, set: Vec::new() }, purpose)
+    }
+
     /// Errors: no gateway has served this folder.
-    pub(crate) fn of_exchange(exchange: Exchange, purpose: Purpose) -> Result<Contact> {
+    fn of_exchange(exchange: Exchange, purpose: Purpose) -> Result<Contact> {
         let folder = exchange.folder.display();
         let Some(variables) = exchange.variables()? else {
             ensure!(
@@ -170,6 +182,10 @@ impl AdminClient {
         Ok(AdminClient { bases, nodes, token, exchange: local.map(|(exchange, _)| exchange) })
     }
 
+    pub(crate) fn get(&self, path: &str) -> Result<Value> {
+        self.request("GET", path, &Value::Null)
+    }
+
     /// Sends a request to the first node that responds.
     pub(crate) fn request(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
         match first_alive(&self.bases) {
@@ -180,7 +196,7 @@ impl AdminClient {
 
     /// Sends a request to the leader, if its address is known. A follower's error names the leader.
     pub(crate) fn post_to_leader(&self, path: &str, body: &Value) -> Result<Value> {
-        let leader = cluster::leader([&self.request("GET", "cluster", &Value::Null)?]);
+        let leader = cluster::leader([&self.get("cluster")?]);
         let base = leader.and_then(|number| self.nodes.get(number.checked_sub(1)?));
         match base.filter(|base| is_alive(base)) {
             Some(base) => self.request_at(base, "POST", path, body),

@@ -67,7 +67,7 @@ pub fn status(settings: &Settings, out: &mut dyn Write) -> Result<()> {
     let found =
         client.exchange.as_ref().filter(|_| !is_named).map(|exchange| exchange.folder.clone());
     let settings = &Settings { data: found.or(settings.data.clone()), ..settings.clone() };
-    let site = client.request("GET", "standby", &Value::Null)?;
+    let site = client.get("standby")?;
     writeln!(out, "{}, at command {}", text(&site["role"]), site["sequence"])?;
     for standby in list(&site["standbys"]) {
         let address = match (standby["address"].as_str(), site["role"] == "standby") {
@@ -116,7 +116,7 @@ fn write_next_command(site: &Value, settings: &Settings, out: &mut dyn Write) ->
 pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<()> {
     let client = AdminClient::of(settings, Purpose::Promote)?;
     let running_here = client.exchange.as_ref().filter(|exchange| exchange.is_running);
-    let before = client.request("GET", "standby", &Value::Null)?;
+    let before = client.get("standby")?;
     let promotion = client.request("POST", "standby/promote", &json!({ "force": force }))?;
     writeln!(out, "promoted {}", promotion_text(&promotion))?;
     if let Some(lag) = promotion["lagMs"].as_u64() {
@@ -139,7 +139,7 @@ pub fn promote(settings: &Settings, force: bool, out: &mut dyn Write) -> Result<
             seen_at.elapsed() < LOCK_TIMEOUT,
             "its process has ended, so nobody trades: its log says why. Start it again, and it is the primary"
         );
-        match client.request("GET", "standby", &Value::Null) {
+        match client.get("standby") {
             Ok(site) if site["role"] == "primary" => {
                 let problems = list(&site["problems"]).iter().map(text);
                 for problem in problems.filter(|_| force) {

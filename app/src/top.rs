@@ -11,9 +11,9 @@ use cli_support::open::Variables;
 use sdk::Rest;
 use top::ExchangeAddress;
 
-use crate::arguments::{self, Settings};
+use crate::arguments;
 use crate::contact::{Contact, first_alive, node_bases, running_at};
-use crate::which_exchange::{Purpose, Role, choose};
+use crate::which_exchange::{Purpose, Role};
 
 /// The variable with the admin token, used if no file has it. It is the same as the server's setting.
 const TOKEN: &str = "OUTCRY_ADMIN_TOKEN";
@@ -66,17 +66,7 @@ fn find_target(args: &arguments::Top) -> Result<ExchangeAddress> {
         let variables = running_at(url).map(|(_, variables)| variables);
         (variables.iter().flat_map(node_bases).collect(), None, variables)
     } else {
-        let contact = match args.config {
-            Some(_) => {
-                let settings = Settings {
-                    config: args.config.clone(),
-                    data: args.data.clone(),
-                    set: Vec::new(),
-                };
-                Contact::of(&settings, WATCH)?
-            }
-            None => Contact::of_exchange(choose(args.data.as_deref(), WATCH)?, WATCH)?,
-        };
+        let contact = Contact::of_flags(args.config.clone(), args.data.clone(), WATCH)?;
         (contact.bases, contact.token, contact.local.map(|(_, variables)| variables))
     };
     let base = match &args.url {

@@ -13,7 +13,7 @@ use cli_support::text::{choices, decimal};
 use markets::demo_account::ACCOUNT;
 use protocol::Amount;
 use protocol::instrument::AssetName;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::arguments::Settings;
 use crate::contact::{AdminClient, Rejected};
@@ -64,7 +64,7 @@ pub fn deposit(args: &Deposit, out: &mut dyn Write) -> Result<()> {
 
 /// Either the account or the asset is unknown.
 fn advice_for_unknown_name(client: &AdminClient, account: &str) -> Option<String> {
-    let accounts = client.request("GET", "accounts", &Value::Null).ok()?;
+    let accounts = client.get("accounts").ok()?;
     let names = accounts.as_array()?.iter().filter_map(|entry| entry["name"].as_str());
     if names.clone().any(|name| name == account) {
         return Some("no symbol has it; to create it, add --new-asset".to_owned());

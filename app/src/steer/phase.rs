@@ -7,11 +7,11 @@ use clap::Args;
 use cli_support::text::choices;
 use gateway_core::calendar::{parse_status, settable_words};
 use protocol::InstrumentStatus;
+use sdk::encoded;
 use serde_json::{Value, json};
 
 use crate::arguments::Settings;
 use crate::contact::AdminClient;
-use sdk::encoded;
 
 #[derive(Debug, Args)]
 pub struct Phase {
@@ -34,7 +34,7 @@ fn status_of(text: &str) -> Result<InstrumentStatus, String> {
 
 pub fn phase(args: &Phase, out: &mut dyn Write) -> Result<()> {
     let client = AdminClient::of(&args.settings, super::CHANGE)?;
-    let listed = client.request("GET", "instruments", &Value::Null)?;
+    let listed = client.get("instruments")?;
     let listed = listed.as_array().context("the exchange lists no symbols")?;
     let mut chosen = Vec::new();
     for symbol in &args.symbols {

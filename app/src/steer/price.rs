@@ -48,7 +48,7 @@ pub fn move_price(args: &Move, out: &mut dyn Write) -> Result<()> {
         None if is_contract => price_in(&instrument["contract"]["mark"]),
         None => price_in(&public(&client, "ticker/price", symbol)?["price"]),
     };
-    let tick = price_in(&client.request("GET", &path, &Value::Null)?["tickSize"]);
+    let tick = price_in(&client.get(&path)?["tickSize"]);
     let price = target(&args.price, current, tick.unwrap_or(Price(1)))?;
     let mut body = json!({ "price": price.to_string() });
     if generated.is_none() {
@@ -62,7 +62,7 @@ pub fn move_price(args: &Move, out: &mut dyn Write) -> Result<()> {
 
 /// Returns the symbol's entry in the list of instruments.
 fn find(client: &AdminClient, symbol: &str) -> Result<Value> {
-    let instruments = client.request("GET", "instruments", &Value::Null)?;
+    let instruments = client.get("instruments")?;
     let instruments = instruments.as_array().map_or(&[][..], Vec::as_slice);
     let usual_name = Pair::parse(symbol).map(|pair| pair.symbol()).unwrap_or_default();
     let named = |name: &str| instruments.iter().find(|instrument| instrument["symbol"] == name);
