@@ -3,8 +3,7 @@
 pub mod admin;
 pub mod arguments;
 pub mod backtest;
-pub mod bench_colo;
-pub mod bench_follower;
+pub mod bench;
 pub mod bundle;
 pub mod cli;
 pub mod cluster;

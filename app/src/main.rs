@@ -20,8 +20,8 @@ use outcry::repair_clock::repair_clock;
 use outcry::signals::{self, signals};
 use outcry::which_exchange::Purpose;
 use outcry::{
-    admin, backtest, bench_colo, bench_follower, bundle, commands, copies, doctor, load, logging,
-    markets, repair, replay, report, report_query, serve, steer, top,
+    admin, backtest, bench, bundle, commands, copies, doctor, load, logging, markets, repair,
+    replay, report, report_query, serve, steer, top,
 };
 use recordings::captures::{bitstamp, cme_mbo, lobster};
 use tracing::warn;
@@ -254,8 +254,8 @@ fn run(command: Command) -> Result<u8> {
         Command::Feed(Feed::Replay(args)) => {
             status = status_of(feed::replay(args, &signals()?, out)?)
         }
-        Command::Bench(Bench::Colo(args)) => bench_colo::run(&args, &signals()?, out)?,
-        Command::Bench(Bench::Follower(args)) => bench_follower::run(&args, &signals()?, out)?,
+        Command::Bench(Bench::Colo(args)) => bench::colo::run(&args, &signals()?, out)?,
+        Command::Bench(Bench::Follower(args)) => bench::follower::run(&args, &signals()?, out)?,
         Command::Bench(Bench::Engine(args)) => {
             workload::bench_engine(&args.ops, args.book_only, out)?
         }

@@ -2,7 +2,6 @@
 //! exchange in another process.
 
 use std::io::Write;
-use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -17,7 +16,7 @@ use load::{Latencies, Percentiles, PercentilesHeading};
 use markets::demo::QUIET_SYMBOL;
 use protocol::command::OrderRequest;
 use protocol::{OrderId, Quantity, SCALE, Side};
-use sdk::{Process, this_program};
+use sdk::this_program;
 
 use crate::arguments;
 
@@ -31,8 +30,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub fn run(args: &arguments::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
     let folder = platform::temporary::folder("outcry-bench-")
         .context("cannot make a folder for the exchange")?;
-    let memory = platform::memory_folder("outcry-bench-")?;
-    let _exchange = start_exchange(folder.path(), memory.path(), &args.set)?;
+    let mut serve = Command::new(this_program());
+    serve.args(["serve", "--demo", "--no-bots"]);
+    serve.args(["--set=demo.extras=none", "--set=log.durability=memory"]);
+    let _exchange = super::start_exchange(serve, folder.path(), &args.set)?;
     let data = folder.path().join("data");
     let venue = Venue::of(&data.join("demo.env"))?;
     let (mut symbols, assets) = venue.symbols(&[QUIET_SYMBOL.to_owned()])?;
@@ -73,22 +74,6 @@ pub fn run(args: &arguments::BenchColo, signals: &Signals, out: &mut dyn Write) 
         rates[rates.len() / 2]
     )?;
     trader.session.close()
-}
-
-/// Starts the demo without bots.
-fn start_exchange(folder: &Path, memory: &Path, settings: &[String]) -> Result<Process> {
-    let own = [
-        "log.durability=memory".to_owned(),
-        format!("data.runtime_directory={}", memory.display()),
-    ];
-    let mut command = Command::new(this_program());
-    command.args(["serve", "--demo", "--no-bots", "--listen", "127.0.0.1:0"]);
-    command.args(["--set", "demo.extras=none", "--data"]).arg(folder.join("data"));
-    command.args(own.iter().chain(settings).flat_map(|setting| ["--set", setting]));
-    let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;
-    let is_ready = process.wait_until_ready(Duration::MAX).is_ok();
-    ensure!(is_ready, "the exchange does not start: {}", process.output().trim_end());
-    Ok(process)
 }
 
 /// Places an order that rests, again and again, and cancels it.

@@ -1,7 +1,6 @@
 //! `outcry bench follower`: a private stock exchange under load, and how late its clients and a reader of its events are served.
 
 use std::io::Write;
-use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -19,7 +18,7 @@ use load::{
 };
 use protocol::Record;
 use protocol::event::{CommandAnswered, Trade};
-use sdk::{Process, this_program};
+use sdk::this_program;
 
 use crate::arguments::BenchFollower;
 use crate::discovery::EXCHANGE_ENV;
@@ -30,8 +29,10 @@ const CONNECTIONS: usize = 8;
 pub fn run(args: &BenchFollower, signals: &Signals, out: &mut dyn Write) -> Result<()> {
     let folder = platform::temporary::folder("outcry-bench-")
         .context("cannot make a folder for the exchange")?;
-    let memory = platform::memory_folder("outcry-bench-")?;
-    let _exchange = start_exchange(folder.path(), memory.path(), &args.set)?;
+    let mut serve = Command::new(this_program());
+    serve.current_dir(folder.path()).args(["serve", "--stocks"]);
+    serve.args(["--set=fix.order_entry=127.0.0.1:0", "--set=report.enabled=false"]);
+    let _exchange = super::start_exchange(serve, folder.path(), &args.set)?;
     let data = folder.path().join("data");
     let opened =
         Command::new(this_program()).args(["phase", "trading", "--data"]).arg(&data).output()?;
@@ -142,27 +143,6 @@ impl Measured {
         writeln!(out, "cancels after a fill    {}", load.rejected_total())?;
         Ok(writeln!(out, "{}", PausedTime(load.pauses))?)
     }
-}
-
-fn start_exchange(folder: &Path, memory: &Path, settings: &[String]) -> Result<Process> {
-    let runtime = format!("data.runtime_directory={}", memory.display());
-    let own = [runtime.as_str(), "fix.order_entry=127.0.0.1:0", "report.enabled=false"];
-    let mut command = Command::new(this_program());
-    command.current_dir(folder).args([
-        "serve",
-        "--stocks",
-        "--listen",
-        "127.0.0.1:0",
-        "--data",
-        "data",
-    ]);
-    for setting in own.into_iter().chain(settings.iter().map(String::as_str)) {
-        command.args(["--set", setting]);
-    }
-    let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;
-    let is_ready = process.wait_until_ready(Duration::MAX).is_ok();
-    ensure!(is_ready, "the exchange does not start: {}", process.output().trim_end());
-    Ok(process)
 }
 
 fn follow(mut follower: EventFollower, is_over: &AtomicBool) -> Result<FollowerCounts> {
