@@ -532,3 +532,10 @@ pub struct BenchEngine {
     #[arg(long)]
     pub book_only: bool,
 }
+
+/// Parses a date such as 2026-01-31.
+pub(crate) fn days_since_1970(text: &str) -> Option<u64> {
+    let parts: Vec<u64> = text.split('-').map(|part| part.parse().ok()).collect::<Option<_>>()?;
+    let [year, month, day] = parts[..] else { return None };
+    protocol::date::days((year, month, day))
+}

@@ -12,7 +12,6 @@
 use std::fmt::{self, Write as _};
 use std::io::{Write as _, stdout};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use cli_support::progress_line::write_above;
 use config::LogFormat;
@@ -65,7 +64,7 @@ pub fn init() {
         }
         // One write, so that the lines of threads and processes do not mix. A closed pipe is no
         // reason to stop trading.
-        write_above(format_line(event, format(), now()).as_bytes());
+        write_above(format_line(event, format(), node_link::now()).as_bytes());
     });
     if tracing::subscriber::set_global_default(subscriber).is_ok()
         && let Some(error) = error
@@ -139,11 +138,6 @@ impl<S: Subscriber, W: Fn(&Event<'_>) + 'static> Layer<S> for EventWriter<W> {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         (self.0)(event);
     }
-}
-
-fn now() -> Stamp {
-    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Stamp(u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX))
 }
 
 /// The line of an event, with its line feed. Fields follow the message as `name=value`.

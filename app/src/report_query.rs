@@ -16,9 +16,9 @@ use history::tables::{TABLES, Table, table};
 use history::{Target, read};
 use node::offline::Folder;
 use pnl::{Summary, default_quote};
-use protocol::date::days;
 use tracing::warn;
 
+use crate::arguments::days_since_1970;
 use crate::data_folder;
 use crate::discovery::DEFAULT_FOLDER;
 use crate::report_check::check_belongs;
@@ -139,14 +139,8 @@ enum FileFormat {
 struct Day(String, u64);
 
 fn day_of(text: &str) -> Result<Day, String> {
-    let parts: Vec<Option<u64>> = text.split('-').map(|part| part.parse().ok()).collect();
-    let found = match *parts {
-        [Some(year), Some(month), Some(day)] => days((year, month, day)),
-        _ => None,
-    };
-    found
-        .map(|day| Day(text.to_owned(), day))
-        .ok_or_else(|| "not a day as in 2026-12-18".to_owned())
+    let day = days_since_1970(text).ok_or("not a day as in 2026-12-18")?;
+    Ok(Day(text.to_owned(), day))
 }
 
 /// Days since 1970; `None` is the newest day of the log.

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::Signals;
@@ -154,8 +154,7 @@ fn follow(mut follower: EventFollower, is_over: &AtomicBool) -> Result<FollowerC
             let Followed::Event(event) = followed else { return };
             trades += u64::from(event.record.kind == Trade::KIND);
             if event.record.kind == CommandAnswered::KIND {
-                let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-                delays.record((now.as_nanos() as u64).saturating_sub(event.stamp.0));
+                delays.record(node_link::now().0.saturating_sub(event.stamp.0));
             }
         })?;
         if has_more {

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use cli_support::open::path_parser;
-use protocol::date::days;
 
+use crate::arguments::days_since_1970;
 use crate::data_folder::DataFolder;
 
 #[derive(Debug, Subcommand)]
@@ -74,10 +74,5 @@ pub struct Export {
 
 /// Reads `--day` as a day since 1970.
 fn parse_day(text: &str) -> Result<u64, &'static str> {
-    let parts: Option<Vec<u64>> = text.split('-').map(|part| part.parse().ok()).collect();
-    match parts.as_deref() {
-        Some(&[year @ ..=9_999, month, day]) => days((year, month, day)),
-        _ => None,
-    }
-    .ok_or("expected a date such as 2026-01-31")
+    days_since_1970(text).ok_or("expected a date such as 2026-01-31")
 }

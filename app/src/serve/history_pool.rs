@@ -6,9 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use accounts::{Fill, Order, OrderList};
-use accounts::{Owner, Page};
-use anyhow::{Context, Result};
+use accounts::{Fill, Order, OrderList, Owner, Page};
+use anyhow::Result;
 use bus::{Fingerprint, LogMatch, Readers};
 use config::local::ReportSettings;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint};
@@ -21,6 +20,7 @@ use protocol::command::AccountName;
 use protocol::instrument::Symbol;
 use protocol::{AccountId, Price, Stamp};
 
+use super::threads::spawn;
 use crate::report::target;
 
 /// The number of queries that run concurrently.
@@ -62,10 +62,7 @@ pub(super) fn link(
     let receiver = Arc::new(Mutex::new(receiver));
     for _ in 0..READERS {
         let (mut source, receiver) = (source.clone(), Arc::clone(&receiver));
-        let thread = thread::Builder::new().name("history".to_owned());
-        thread
-            .spawn(move || serve_queries(&mut source, &receiver))
-            .context("cannot start a thread")?;
+        spawn("history", move || serve_queries(&mut source, &receiver))?;
     }
     Ok(Box::new(ReaderPool {
         queries,

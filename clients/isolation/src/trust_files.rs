@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::{env, fs};
+use std::{env, fs, io};
 
 use anyhow::Result;
 use tls::pem::PemFile;
@@ -39,10 +39,7 @@ def contents() -> str:
 
 /// Writes the files for these certificates. They hold no secret, and a client may be of another user.
 pub fn write(folder: &Path, pem: &str) -> Result<()> {
-    let write = |name: &str, content: &[u8]| {
-        fs::write(folder.join(name), content)?;
-        fs::set_permissions(folder.join(name), fs::Permissions::from_mode(0o644))
-    };
+    let write = |name: &str, content: &[u8]| write_readable(&folder.join(name), content);
     fs::create_dir_all(folder)?;
     write(CA, pem.as_bytes())?;
     write(JAVA_CA, &tls::java::trust_store(&PemFile::read(&folder.join(CA))?.certificates()?))?;
@@ -67,4 +64,10 @@ pub(crate) fn python_variable(folder: &Path) -> (&'static str, OsString) {
         path.extend([":".as_ref(), others.as_os_str()]);
     }
     (PYTHON_VARIABLE, path)
+}
+
+/// Writes a file that every user may read, whatever the umask is.
+pub(crate) fn write_readable(path: &Path, content: &[u8]) -> io::Result<()> {
+    fs::write(path, content)?;
+    fs::set_permissions(path, fs::Permissions::from_mode(0o644))
 }

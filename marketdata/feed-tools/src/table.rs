@@ -9,7 +9,7 @@ use feed::decimal::write_count;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::{FeedBook, FeedSource, Feeds, LevelBook, OBI_LEVELS, ObiDepth};
 use protocol::feed::{FeedChannel, FeedStatusChanged};
-use protocol::{FeedState, MILLISECOND_NS, SECOND_NS, Side};
+use protocol::{MILLISECOND_NS, SECOND_NS, Side};
 use serde_json::{Value, json};
 
 /// The decimal places of a millisecond value with nanosecond resolution.
@@ -67,7 +67,8 @@ fn row(source: &FeedSource) -> [String; HEADINGS.len()] {
     let price = |price: Option<u64>| price.map_or_else(dash, |it| shown(it.into(), price_scale));
     let spread = bid.zip(ask).map_or_else(dash, |(bid, ask)| spread(bid, ask, price_scale, shown));
     let obi = OBI_LEVELS.map(|levels| {
-        let ratio = synced(source)
+        let ratio = source
+            .synced_book()
             .and_then(|book| book.imbalance(ObiDepth::Levels(levels as u32))?.ratio());
         // Truncated, not rounded. The JSON output has more digits.
         ratio
@@ -101,11 +102,6 @@ fn row(source: &FeedSource) -> [String; HEADINGS.len()] {
     ]
 }
 
-/// The book, if it is in sync with the venue. Otherwise no imbalance is shown.
-fn synced(source: &FeedSource) -> Option<&FeedBook> {
-    source.book().filter(|_| source.state() == FeedState::Synced)
-}
-
 /// One book as JSON, as in `GET /feed/v1/status`. Exact numbers are strings, and times are in milliseconds.
 pub(crate) fn status(source: &FeedSource, now_ns: u64) -> Value {
     let definition = source.definition();
@@ -131,7 +127,7 @@ pub(crate) fn status(source: &FeedSource, now_ns: u64) -> Value {
         "bid": bid.map(level),
         "ask": ask.map(level),
         "spread": spread,
-        "obi": synced(source)
+        "obi": source.synced_book()
             .map(|book| OBI_LEVELS.map(|levels| imbalance(book, levels, quantity_scale))),
         "messages": count(|it| it.messages),
         "messagesPerSecond": text(source.messages_per_second_thousandths().into(), 3),

@@ -2,6 +2,8 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow};
@@ -58,7 +60,7 @@ impl PreparedFeed {
         options.session.is_traded = mirrors.is_some();
         mirrors.iter_mut().for_each(|it| it.set_mark_timeout(options.session.mark_timeout_ns()));
         let signals = Signals::default();
-        let ours = Signals { stop: signals.stop.clone(), snapshot: signals.snapshot.clone() };
+        let stop = Arc::clone(&signals.stop);
         let listener = LogListener {
             log,
             mirrors,
@@ -69,14 +71,12 @@ impl PreparedFeed {
             may_be_offline: true,
         };
         let run = move || {
-            let ended = run(options, None, listener, &ours).map(drop);
-            if let Err(error) = &ended {
+            if let Err(error) = run(options, None, listener, &signals) {
                 error!("the feed has ended, the exchange goes on: {error:#}");
             }
-            ended
         };
         let thread = std::thread::Builder::new().name("feed".to_owned()).spawn(run);
-        Ok(RunningFeed { thread: thread.context("cannot start a thread")?, signals })
+        Ok(RunningFeed { thread: thread.context("cannot start a thread")?, stop })
     }
 }
 
@@ -121,16 +121,15 @@ pub fn open_log(data: &Path, settings: &FeedSettings) -> Result<FeedLog> {
 
 /// A running feed.
 pub struct RunningFeed {
-    thread: JoinHandle<Result<()>>,
-    signals: Signals,
+    thread: JoinHandle<()>,
+    stop: Arc<AtomicBool>,
 }
 
 impl RunningFeed {
     /// Stops the feed. Its errors were already logged when they occurred.
     pub fn stop(self) -> Result<()> {
-        self.signals.stop.store(true, std::sync::atomic::Ordering::Release);
-        let ended = self.thread.join();
-        ended.map(drop).map_err(|_| anyhow!("the feed's thread panicked: this is a bug"))
+        self.stop.store(true, Ordering::Release);
+        self.thread.join().map_err(|_| anyhow!("the feed's thread panicked: this is a bug"))
     }
 }
 

@@ -26,6 +26,7 @@ use self::engine::{Engine, Image};
 use self::program::Mount;
 use self::results::Results;
 use self::run_container::host::Containers;
+use crate::trust_files::write_readable;
 
 const CURRENT_FOLDER: &str = "/outcry/current";
 
@@ -123,7 +124,7 @@ fn options(
     }
     // Podman rejects --dns without a network.
     let resolver_file = results.private_folder().join("resolv.conf");
-    results::write_readable(&resolver_file, "nameserver 127.0.0.1\n")?;
+    write_readable(&resolver_file, b"nameserver 127.0.0.1\n")?;
     add("--volume", volume(&resolver_file, "/etc/resolv.conf", ":ro")?);
     add("--volume", volume(&env::current_dir()?, CURRENT_FOLDER, "")?);
     for (source, target) in program.iter().chain(&arguments.outer_inputs) {

@@ -108,11 +108,6 @@ pub fn hand_over() -> Result<()> {
     Ok(())
 }
 
-pub(super) fn write_readable(path: &Path, text: &str) -> io::Result<()> {
-    fs::write(path, text)?;
-    fs::set_permissions(path, fs::Permissions::from_mode(0o644))
-}
-
 fn entries(folder: &Path) -> io::Result<Vec<(String, PathBuf)>> {
     let named =
         |entry: fs::DirEntry| (entry.file_name().to_string_lossy().into_owned(), entry.path());

@@ -1,9 +1,9 @@
 //! The output of `outcry itch listen`: messages and books, with prices and quantities as decimals.
 
-use std::fmt::Display;
 use std::io::{self, Write};
 
 use anyhow::{Context, Result};
+use cli_support::text::decimal;
 use itch::receiver::Listener;
 use itch::{Body, Book, Message, Symbol};
 use protocol::{SECOND_NS, Side};
@@ -54,7 +54,11 @@ pub(super) fn message(
 
 fn describe(body: Body, symbol: &Symbol, book: &Book) -> String {
     let at = |shares: u64, price: u32| {
-        format!("{} @ {}", short(symbol.scale.quantity(shares)), short(symbol.scale.price(price)))
+        format!(
+            "{} @ {}",
+            decimal(symbol.scale.quantity(shares)),
+            decimal(symbol.scale.price(price))
+        )
     };
     let side = |side: Side| if side == Side::Buy { "bid" } else { "ask" };
     let of = |reference: u64, shares: Option<u32>| match book.order(reference) {
@@ -96,11 +100,6 @@ fn state_name(state: u8) -> &'static str {
         itch::trading_state::AUCTION => "auction",
         _ => "halted",
     }
-}
-
-/// Returns a number of eight decimals without its trailing zeros.
-fn short(number: impl Display) -> String {
-    number.to_string().trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
 /// Returns the locate code of the symbol of `--symbol`.
