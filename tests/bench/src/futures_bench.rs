@@ -178,7 +178,7 @@ impl Script {
     fn run(lines: &[String]) -> Result<(Exchange, Script)> {
         let parser = StoryParser::new(engine::RULES_VERSION);
         let (mut script, mut exchange) =
-            (Script { parser, slots: random_market::slots() }, Exchange::default());
+            (Script { parser, slots: random_log::slots() }, Exchange::default());
         for line in lines {
             exchange.apply(&script.command(line)?);
             if let Some((_, reason)) = exchange.log.totals().rejected {

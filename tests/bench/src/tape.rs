@@ -4,7 +4,8 @@
 use engine::Engine;
 use protocol::command::GatewayJoined;
 use protocol::{Command, Envelope, Event, Sequence, Sequenced};
-use random_market::{Market, Shape, slots, venue_commands};
+use random_log::slots;
+use random_market::{Market, Shape, venue_commands};
 use story::{SlotTracker, Step};
 
 /// Log time between two commands.

@@ -14,7 +14,7 @@ use protocol::command::*;
 use protocol::instrument::InstrumentDefinition;
 use protocol::text::is_hidden;
 use protocol::*;
-use random_market::{RandomLog, Shape, slots};
+use random_log::{RandomLog, Shape, slots};
 use replication::Durability;
 use rule_tests::{Model, golden};
 use simulation::Lockstep;

@@ -8,7 +8,7 @@ use protocol::epoch::{Fence, Fenced, Promote, Promoted, PromotionCause};
 use protocol::mirror::*;
 use protocol::synthetic::*;
 use protocol::*;
-use random_market::{RandomLog, Shape, slots};
+use random_log::{RandomLog, Shape, slots};
 
 /// A random log produces every kind within this many steps.
 const STEPS: u64 = 24_000;

@@ -3,7 +3,7 @@
 use protocol::epoch::{Fence, Promote, PromotionCause};
 use protocol::random::Random;
 use protocol::{Command, Envelope, Event, RejectReason, Stamp};
-use random_market::{RandomLog, Shape, slots};
+use random_log::{RandomLog, Shape, slots};
 
 use crate::pair::Pair;
 

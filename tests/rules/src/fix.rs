@@ -14,7 +14,7 @@ struct Exchange {
 
 impl Exchange {
     fn new() -> Exchange {
-        let (slots, parser) = (random_market::slots(), StoryParser::new(RULES_VERSION));
+        let (slots, parser) = (random_log::slots(), StoryParser::new(RULES_VERSION));
         let mut exchange = Exchange { engine: Engine::new(), slots, parser };
         for line in
             ["genesis", "join", "instrument BTCUSDT tick 1", "account alice", "account source"]

@@ -7,7 +7,7 @@ use engine::Engine;
 use protocol::futures::OrderSource;
 use protocol::futures::*;
 use protocol::*;
-use random_market::{RandomLog, Shape, slots};
+use random_log::{RandomLog, Shape, slots};
 use story::{Story, StoryParser};
 
 use crate::pair::Pair;

@@ -9,7 +9,7 @@
 use crate::pair::Pair;
 use protocol::command::{GatewayJoined, Genesis};
 use protocol::{Amount, Envelope, Event, InstrumentId, Price, RollingHash, Side};
-use random_market::slots;
+use random_log::slots;
 use std::collections::BTreeMap;
 use story::{Outcome, SlotTracker, Step, Story, StoryParser};
 

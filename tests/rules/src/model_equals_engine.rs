@@ -4,7 +4,7 @@ use crate::model::Model;
 use crate::pair::Pair;
 use engine::Engine;
 use protocol::*;
-use random_market::{RandomLog, Shape, slots};
+use random_log::{RandomLog, Shape, slots};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use story::{SlotTracker, Step, StoryRecorder};
 

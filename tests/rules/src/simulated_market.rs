@@ -2,7 +2,8 @@
 
 use engine::Engine;
 use protocol::*;
-use random_market::{Market, Shape, slots, venue_commands};
+use random_log::slots;
+use random_market::{Market, Shape, venue_commands};
 use story::{SlotTracker, Step};
 
 const PRODUCERS: u32 = 4;

@@ -14,7 +14,7 @@ use inspect::explain::{ExplainOptions, explain, explain_json};
 use node::Node;
 use protocol::command::{GatewayJoined, Genesis};
 use protocol::*;
-use random_market::slots;
+use random_log::slots;
 use replication::{Durability, VirtualClock};
 use serde_json::Value;
 use story::{SlotTracker, Step, StoryParser};

@@ -10,7 +10,7 @@ use marketdata::orders::OrderBooks;
 use marketdata::{History, Market};
 use protocol::futures::{LiquidationBegan, MarginLacked, MarginType};
 use protocol::{Amount, AssetId, Event, InstrumentId, Sequence, Sequenced, Stamp};
-use random_market::{RandomLog, Shape, slots};
+use random_log::{RandomLog, Shape, slots};
 
 const COMMANDS: u64 = 3_000;
 const HISTORY: History = History { trades: 50, aggregate_trades: 50, candles: 5 };

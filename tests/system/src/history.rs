@@ -21,7 +21,7 @@ use protocol::event::CommandBegan;
 use protocol::instrument::Symbol;
 use protocol::random::Random;
 use protocol::{AccountId, ApiKey, Event, Price, Stamp};
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 
 /// Always busy, because the test reads the history itself.
 struct BusyHistory;

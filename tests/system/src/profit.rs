@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pnl::{EventTracker, Tracker};
 use protocol::{AccountId, AssetId, Event, InstrumentId, SCALE, StpMode, TransferDirection};
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 
 const ACCOUNTS: u32 = 9;
 

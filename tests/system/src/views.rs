@@ -2,7 +2,7 @@
 
 use accounts::{Accounts, Kept};
 use protocol::Sequence;
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 
 /// Runs a random log, and reloads the saved views every `interval` commands.
 fn check(seed: u64, kept: Kept, interval: u64) {

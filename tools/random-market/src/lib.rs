@@ -1,13 +1,9 @@
-//! Seeded generators of random commands, interleaved as if several gateways had sent them. They drive the
-//! simulator, the benchmarks, and the tests that compare the engine with its reference model.
+//! A venue and a seeded generator of random order commands for it. They drive the simulator and the benchmarks.
 
-mod futures;
-mod log;
 mod market;
 mod random;
-mod spoil_futures;
-mod venue;
+pub mod venue;
 
-pub use log::{RandomLog, slots};
 pub use market::Market;
+pub use random::RandomExt;
 pub use venue::{Shape, venue_commands};

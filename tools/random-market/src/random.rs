@@ -2,7 +2,7 @@
 
 use protocol::random::Random;
 
-pub(crate) trait RandomExt {
+pub trait RandomExt {
     fn one_in(&mut self, bound: u64) -> bool;
 
     /// A number from 0 to 63. Each halving of the range is about twice as likely, so most are small.

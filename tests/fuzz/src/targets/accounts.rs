@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use accounts::{Accounts, Kept};
 use protocol::{Event, Stamp};
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 
 use crate::choices::Choices;
 use crate::edit::damage_in_place;

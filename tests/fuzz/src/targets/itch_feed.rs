@@ -7,7 +7,7 @@ use itch::mold::{Header, Session};
 use itch::receiver::{Sequencer, read_snapshot};
 use itch::{Book, Message, MessageSink, Translator, blocks, soup};
 use protocol::{Side, Stamp};
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 
 use crate::choices::Choices;
 use crate::edit::damage_in_place;

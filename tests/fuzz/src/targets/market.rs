@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 use marketdata::{History, Interval, Market, Trades};
 use protocol::{Event, InstrumentId, Side, Stamp};
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 
 use crate::choices::Choices;
 use crate::edit::damage_in_place;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use protocol::command::ClientOrderId;
 use protocol::event::OrderFilled;
 use protocol::*;
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 use serde_json::Value;
 
 use super::{Writer, check, decimal, steps};

@@ -48,7 +48,7 @@ impl Exchange {
             engine: Engine::new(),
             now: Stamp(0),
             events: Vec::new(),
-            slots: random_market::slots(),
+            slots: random_log::slots(),
             language: StoryParser::new(RULES_VERSION),
             story: Story::new(),
             source: SourceBook::default(),

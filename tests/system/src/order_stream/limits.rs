@@ -18,7 +18,7 @@ struct Venue {
 
 impl Venue {
     fn new() -> Venue {
-        let (slots, language) = (random_market::slots(), StoryParser::new(RULES_VERSION));
+        let (slots, language) = (random_log::slots(), StoryParser::new(RULES_VERSION));
         let mut venue = Venue { engine: Engine::new(), slots, language, gateway: Gateway::new() };
         let lines = "genesis;join;instrument XY X/Y;account alice;deposit alice 1000000 X;deposit alice 1000000 Y";
         lines.split(';').for_each(|line| venue.send(line));

@@ -123,7 +123,7 @@ impl Exchange {
     /// `more` are story lines that complete the venue.
     pub(super) fn start(more: &[&str]) -> Exchange {
         let mut node = Node { engine: Engine::new(), origin: Origin::default(), log: Vec::new() };
-        let (mut slots, mut language) = (random_market::slots(), StoryParser::new(RULES_VERSION));
+        let (mut slots, mut language) = (random_log::slots(), StoryParser::new(RULES_VERSION));
         let venue =
             ["genesis", "join", "instrument XY X/Y", "account alice", "deposit alice 1000000 Y"];
         for line in venue.iter().chain(more) {

@@ -34,7 +34,7 @@ pub struct Market {
     removed: OrderId,
     tag: u64,
     requests: u32,
-    pub(crate) extended: bool,
+    pub extended: bool,
     /// Its own open lists, in an extended market.
     lists: Vec<OpenList>,
     /// Its order that closed last.

@@ -8,7 +8,7 @@ use marketdata::{History, Market};
 use protocol::event::CommandBegan;
 use protocol::fix_session::{CompId, FIX_CONNECTION_IDS, FixSessionAction, FixSessionUpdated};
 use protocol::{AccountId, Event, Quantity, Stamp};
-use random_market::{RandomLog, Shape};
+use random_log::{RandomLog, Shape};
 
 use super::client::{body, checked, encode, logon};
 use super::cluster::{self, ACCOUNT, Cluster, KEPT};

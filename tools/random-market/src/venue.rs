@@ -1,7 +1,5 @@
 //! The venue of a random market: instruments of every kind, accounts rich and poor, keys, fees.
 
-pub(crate) mod extended;
-
 use protocol::command::*;
 use protocol::instrument::{AssetName, InstrumentDefinition, Symbol, filter, flag};
 use protocol::*;
@@ -25,26 +23,26 @@ impl Default for Shape {
     }
 }
 
-pub(crate) const COIN: u64 = SCALE;
-/// An account's funds in each asset, and the funds that one in [`POOR_EVERY`] accounts gets instead.
-pub(crate) const RICH: i128 = 1_000_000_000_000_000 * COIN as i128;
-pub(crate) const POOR: i128 = 3_000 * COIN as i128;
-pub(crate) const POOR_EVERY: u32 = 8;
+pub const COIN: u64 = SCALE;
+/// An account's funds in each asset, and the funds that one in `POOR_EVERY` accounts gets instead.
+pub const RICH: i128 = 1_000_000_000_000_000 * COIN as i128;
+pub const POOR: i128 = 3_000 * COIN as i128;
+const POOR_EVERY: u32 = 8;
 
 /// The kind of instrument at one index of the list. The list repeats.
-pub(crate) struct Template {
-    pub(crate) base: &'static str,
+pub struct Template {
+    base: &'static str,
     /// Quoted in the base of the block's first instrument, instead of USDT.
-    pub(crate) crossed: bool,
-    pub(crate) price: u64,
-    pub(crate) tick: u64,
-    pub(crate) step: u64,
+    crossed: bool,
+    pub price: u64,
+    pub tick: u64,
+    pub step: u64,
     /// An order's quantity in steps: the minimum, and the range above it.
-    pub(crate) steps_min: u64,
-    pub(crate) steps_range: u64,
+    pub steps_min: u64,
+    pub steps_range: u64,
 }
 
-pub(crate) const TEMPLATES: &[Template] = &[
+pub const TEMPLATES: &[Template] = &[
     template("BTC", 30_000 * COIN, COIN / 100, 1_000, 100, 10_000),
     // A price below 1 and no tick size, so every truncation to 10^-8 shows.
     template("DUST", 31_234_567, 1, 1, COIN / 2, 40 * COIN),
@@ -57,7 +55,7 @@ pub(crate) const TEMPLATES: &[Template] = &[
     template("ZERO", 100 * COIN, COIN / 4, COIN / 10, 5, 60),
 ];
 
-pub(crate) const fn template(
+const fn template(
     base: &'static str,
     price: u64,
     tick: u64,
@@ -68,38 +66,38 @@ pub(crate) const fn template(
     Template { base, crossed: false, price, tick, step, steps_min, steps_range }
 }
 
-pub(crate) fn template_of(index: u32) -> &'static Template {
+pub fn template_of(index: u32) -> &'static Template {
     &TEMPLATES[index as usize % TEMPLATES.len()]
 }
 
 /// Text that is known to fit.
-pub(crate) fn text<const N: usize>(text: &str) -> Text<N> {
+pub fn text<const N: usize>(text: &str) -> Text<N> {
     Text::new(text).unwrap_or(Text::EMPTY)
 }
 
-pub(crate) fn base_name(index: u32) -> String {
+pub fn base_name(index: u32) -> String {
     let block = index as usize / TEMPLATES.len();
     let base = template_of(index).base;
     if block == 0 { base.into() } else { format!("{base}{block}") }
 }
 
-pub(crate) fn quote_name(index: u32) -> String {
+fn quote_name(index: u32) -> String {
     match template_of(index).crossed {
         true => base_name(index - index % TEMPLATES.len() as u32),
         false => "USDT".into(),
     }
 }
 
-pub(crate) fn symbol(index: u32) -> Symbol {
+pub fn symbol(index: u32) -> Symbol {
     text(&format!("{}{}", base_name(index), quote_name(index)))
 }
 
-pub(crate) fn account_name(index: u32) -> AccountName {
+pub fn account_name(index: u32) -> AccountName {
     text(&format!("member{}", index + 1))
 }
 
 /// The filters of a market that is not extended.
-pub(crate) const FILTERS: u32 = filter::PRICE
+pub const FILTERS: u32 = filter::PRICE
     | filter::PERCENT_PRICE_BY_SIDE
     | filter::LOT_SIZE
     | filter::MARKET_LOT_SIZE
@@ -111,7 +109,7 @@ pub(crate) const FILTERS: u32 = filter::PRICE
 
 /// The instrument at this index, counted from 0. Each enforced filter is present on one instrument and absent
 /// on another.
-pub(crate) fn definition(index: u32) -> InstrumentDefinition {
+pub fn definition(index: u32) -> InstrumentDefinition {
     let Template { price, tick, step, .. } = *template_of(index);
     let (base, quote) = (text(&base_name(index)), text(&quote_name(index)));
     let mut definition = InstrumentDefinition::open(symbol(index), base, quote);
@@ -246,7 +244,7 @@ pub fn venue_commands(shape: &Shape) -> Vec<Command> {
     commands
 }
 
-pub(crate) fn deposits(shape: &Shape) -> Vec<Command> {
+fn deposits(shape: &Shape) -> Vec<Command> {
     let mut assets: Vec<String> = (0..shape.instruments).map(base_name).collect();
     assets.push("USDT".into());
     let mut commands = Vec::new();
@@ -261,14 +259,14 @@ pub(crate) fn deposits(shape: &Shape) -> Vec<Command> {
     commands
 }
 
-pub(crate) fn define_account(index: u32, permissions: u8) -> DefineAccount {
+pub fn define_account(index: u32, permissions: u8) -> DefineAccount {
     // Two groups of two accounts, then four accounts without a group.
     let trade_group = if index % 8 < 4 { index / 2 % 2 + index / 8 * 2 + 1 } else { 0 };
     let name = account_name(index);
     DefineAccount { envelope: Envelope::INTERNAL, name, trade_group, permissions }
 }
 
-pub(crate) fn add_key(index: u32, account: u32) -> AddKey {
+pub fn add_key(index: u32, account: u32) -> AddKey {
     let key = text(&format!("simulated-key-{}", index + 1));
     AddKey {
         envelope: Envelope::INTERNAL,
@@ -280,11 +278,11 @@ pub(crate) fn add_key(index: u32, account: u32) -> AddKey {
     }
 }
 
-pub(crate) fn fees(scope: FeeScope, name: &str, maker: u32, taker: u32) -> SetFees {
+pub fn fees(scope: FeeScope, name: &str, maker: u32, taker: u32) -> SetFees {
     SetFees { envelope: Envelope::INTERNAL, scope, name: text(name), maker, taker }
 }
 
-pub(crate) fn transfer(
+pub fn transfer(
     id: &str,
     account: AccountName,
     asset: &str,

@@ -1,7 +1,7 @@
 //! Random admin commands for an extended market: auctions, risk limits, trading rules and calendars.
 
 use super::*;
-use crate::venue::extended::{risk_limits, trading_rules};
+use crate::venue::{risk_limits, trading_rules};
 use protocol::calendar::{Closure, SetTradingCalendar, TradingCalendar, UtcOffset};
 
 impl RandomLog {

@@ -11,10 +11,10 @@ use protocol::*;
 use story::{Numbering, SlotTracker, Step};
 
 use crate::futures::FuturesMarket;
-use crate::market::Market;
-use crate::random::RandomExt;
-use crate::venue::*;
 use protocol::random::Random;
+use random_market::Market;
+use random_market::RandomExt;
+use random_market::venue::*;
 
 /// The `Slots` that address the steps of a log for this build's engine.
 pub fn slots() -> SlotTracker {
@@ -78,7 +78,7 @@ impl RandomLog {
         market.extended = extended;
         let mut venue = venue_commands(&shape);
         if extended {
-            venue.extend(crate::venue::extended::more_venue_commands(&shape));
+            venue.extend(crate::venue::more_venue_commands(&shape));
         }
         let mut venue = venue.into_iter();
         let mut setup: Vec<Step> = Vec::new();
@@ -231,7 +231,7 @@ impl RandomLog {
 
     fn definition(&self, index: u32) -> InstrumentDefinition {
         match self.extended {
-            true => crate::venue::extended::extended_definition(index),
+            true => crate::venue::extended_definition(index),
             false => definition(index),
         }
     }

@@ -1,7 +1,10 @@
 //! The venue of an extended market: more filters, trading rules, calendars, risk limits, kill switches and
 //! auctions.
 
-use super::*;
+use protocol::command::*;
+use protocol::instrument::{InstrumentDefinition, Symbol, filter, flag};
+use protocol::*;
+use random_market::venue::*;
 
 /// Like [`definition`], but allows all kinds of orders, and enables each further filter on some instrument.
 pub(crate) fn extended_definition(index: u32) -> InstrumentDefinition {

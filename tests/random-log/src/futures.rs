@@ -8,9 +8,9 @@ use protocol::random::Random;
 use protocol::*;
 use story::StoryParser;
 
-use crate::random::RandomExt;
 use crate::spoil_futures::spoil;
-use crate::venue::{COIN, Shape};
+use random_market::RandomExt;
+use random_market::venue::{COIN, Shape};
 
 struct Template {
     symbol: &'static str,
