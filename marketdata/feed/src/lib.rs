@@ -19,8 +19,6 @@ mod ladder;
 pub mod log;
 mod message;
 pub mod multiplier;
-#[cfg(any(test, feature = "testing"))]
-pub mod naive;
 pub mod normalizer;
 mod scan;
 pub mod session;

@@ -9,7 +9,6 @@ use std::time::Instant;
 use clap::Args;
 use feed::adapter::{Action, Depth, ParsedMessage, Sink, Venue};
 use feed::binance::Binance;
-use feed::naive::{BookTicker, CombinedMessage, NaiveBook, Snapshot, TradeMessage, Update};
 use feed::session::{Session, SessionOptions, Source};
 use marketdata::{Imbalance, OBI_LEVELS};
 use protocol::Side;
@@ -17,6 +16,7 @@ use protocol::feed::FeedEvent;
 use protocol::text::grouped;
 use recordings::messages::{MarketOption, RecordedKind, Recordings};
 
+use crate::naive_feed::{BookTicker, CombinedMessage, NaiveBook, Snapshot, TradeMessage, Update};
 use crate::{Result, machine};
 
 #[derive(Debug, Clone, Args)]
@@ -201,22 +201,22 @@ fn ours(tape: &Tape, market: MarketOption) -> Result<Work> {
 }
 
 fn with_serde_json(tape: &Tape) -> Result<Work> {
-    let snapshot: Snapshot<'_> = feed::naive::read(&tape.snapshot.1)?;
+    let snapshot: Snapshot<'_> = serde_json::from_slice(&tape.snapshot.1)?;
     let mut work = Work::default();
     work.book.apply(&snapshot.bids, &snapshot.asks).ok_or("a number that does not fit")?;
     for (_, text) in &tape.messages {
-        let message: CombinedMessage<'_> = feed::naive::read(text)?;
+        let message: CombinedMessage<'_> = serde_json::from_slice(text)?;
         let data = message.data.get().as_bytes();
         if message.stream.contains("@depth") {
-            let update: Update<'_> = feed::naive::read(data)?;
+            let update: Update<'_> = serde_json::from_slice(data)?;
             // Both markets' rule for updates that the snapshot already includes, as far as this tape needs it.
             if update.last > snapshot.last {
                 apply(&mut work, &update)?;
             }
         } else if message.stream.ends_with("@bookTicker") {
-            black_box(feed::naive::read::<BookTicker<'_>>(data)?);
+            black_box(serde_json::from_slice::<BookTicker<'_>>(data)?);
         } else {
-            black_box(feed::naive::read::<TradeMessage<'_>>(data)?);
+            black_box(serde_json::from_slice::<TradeMessage<'_>>(data)?);
         }
     }
     Ok(work)

@@ -17,6 +17,7 @@ pub mod machine;
 pub mod measurements;
 pub mod measuring_bench;
 pub mod mirror_bench;
+pub mod naive_feed;
 pub mod order;
 mod path;
 pub mod peak;

@@ -17,7 +17,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests isolation markets live-feed feed-tools",
+        "outcry config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench fuzz xtask inspect recordings bot-runner certify drill soak pnl backtest sbe json-scan doctor mock-venue core-tests isolation markets live-feed feed-tools",
     ),
     (
         "anyhow",

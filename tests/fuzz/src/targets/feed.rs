@@ -1,6 +1,8 @@
 //! Fuzzes feed messages and recordings of them. The scanner must agree with `serde_json`, the book must agree
 //! with a plain map, and no input may break a session.
 
+mod naive;
+
 use std::collections::BTreeMap;
 use std::io::Read as Reader;
 use std::sync::Arc;
@@ -8,7 +10,6 @@ use std::sync::Arc;
 use feed::adapter::{CollectingSink, Depth, Input, Item, ParsedMessage, Venue};
 use feed::binance::Binance;
 use feed::bitget::{Bitget, Channel, Product, Version};
-use feed::naive;
 use feed::session::{Session, SessionOptions, Source};
 use protocol::Side;
 use protocol::feed::{FeedEvent, FeedState};
