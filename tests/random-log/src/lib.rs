@@ -3,6 +3,7 @@
 
 mod futures;
 mod log;
+mod market;
 mod spoil_futures;
 mod venue;
 

@@ -4,6 +4,6 @@ mod market;
 mod random;
 pub mod venue;
 
-pub use market::Market;
+pub use market::{Market, OPEN_MAX, TrackedOrder, Variant};
 pub use random::RandomExt;
 pub use venue::{Shape, venue_commands};

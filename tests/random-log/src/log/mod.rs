@@ -11,10 +11,10 @@ use protocol::*;
 use story::{Numbering, SlotTracker, Step};
 
 use crate::futures::FuturesMarket;
+use crate::market::ExtendedMarket;
 use protocol::random::Random;
-use random_market::Market;
-use random_market::RandomExt;
 use random_market::venue::*;
+use random_market::{Market, RandomExt};
 
 /// The `Slots` that address the steps of a log for this build's engine.
 pub fn slots() -> SlotTracker {
@@ -26,7 +26,7 @@ pub fn slots() -> SlotTracker {
 pub struct RandomLog {
     random: Random,
     shape: Shape,
-    market: Market,
+    market: ExtendedMarket,
     /// The remaining setup steps, with the next one last.
     setup: Vec<Step>,
     /// Commands that restore the venue to its previous state.
@@ -75,7 +75,7 @@ impl RandomLog {
     fn build(seed: u64, shape: Shape, extended: bool) -> RandomLog {
         let mut random = Random::new(seed);
         let mut market = Market::new(random.number(), shape, 1..shape.accounts + 1);
-        market.extended = extended;
+        market.uses_stp_transfer = extended;
         let mut venue = venue_commands(&shape);
         if extended {
             venue.extend(crate::venue::more_venue_commands(&shape));
@@ -94,7 +94,7 @@ impl RandomLog {
         let mut log = RandomLog {
             random,
             shape,
-            market,
+            market: ExtendedMarket::new(market),
             setup,
             repairs: Vec::new(),
             transfers: 0,
@@ -134,20 +134,20 @@ impl RandomLog {
         step.command = match random.below(1_000) {
             0..10 => Tick { envelope: Envelope::INTERNAL }.into(),
             10..12 => joined(random.number()).into(),
-            12..35 => self.repairs.pop().unwrap_or_else(|| self.market.next()),
+            12..35 => self.repairs.pop().unwrap_or_else(|| self.order_command()),
             35..65 => self.venue_command(),
             65..85 if self.extended => self.more_venue_command(),
             85..105 if self.extended => Tick { envelope: Envelope::INTERNAL }.into(),
-            105..165 if self.extended => self.repairs.pop().unwrap_or_else(|| self.market.next()),
-            165..174 if self.extended => self.endings.pop().unwrap_or_else(|| self.market.next()),
+            105..165 if self.extended => self.repairs.pop().unwrap_or_else(|| self.order_command()),
+            165..174 if self.extended => self.endings.pop().unwrap_or_else(|| self.order_command()),
             174..190 if self.extended => self.update_fix_session(),
             190..205 if self.extended => {
-                let mut command = self.market.next();
+                let mut command = self.order_command();
                 command.envelope_mut().session = self.fix_connection();
                 command
             }
             300.. if let Some(futures) = &mut self.futures => futures.next(),
-            _ => self.market.next(),
+            _ => self.order_command(),
         };
         match self.random.below(400) {
             0 => step.numbering = Numbering::Again,
@@ -162,8 +162,16 @@ impl RandomLog {
         step
     }
 
+    fn order_command(&mut self) -> Command {
+        if self.extended { Market::next_of(&mut self.market) } else { self.market.base.next() }
+    }
+
     pub fn observe(&mut self, event: &Event) {
-        self.market.observe(event);
+        if self.extended {
+            self.market.observe(event);
+        } else {
+            self.market.base.observe(event);
+        }
         if let Some(futures) = &mut self.futures {
             futures.observe(event);
         }

@@ -2,10 +2,8 @@
 //!
 //! It is a function of its seed and of the events that it observes, and it uses only integers. It keeps the
 //! books at a limited size indefinitely: prices revert to where they began, and open orders beyond
-//! [`Shape::open_orders`] are canceled. It never reads a clock. An *extended* market also sends order options
-//! and order lists.
+//! [`Shape::open_orders`] are canceled. It never reads a clock.
 
-mod extended;
 mod spoil;
 
 use protocol::command::*;
@@ -21,8 +19,8 @@ use protocol::random::Random;
 /// Sends order commands for some of the venue's accounts.
 #[derive(Debug)]
 pub struct Market {
-    random: Random,
-    shape: Shape,
+    pub random: Random,
+    pub shape: Shape,
     /// The ids of its own accounts.
     accounts: Range<u32>,
     /// The mid price of each instrument, in ticks from its initial price. The first instrument has index 0.
@@ -34,35 +32,54 @@ pub struct Market {
     removed: OrderId,
     tag: u64,
     requests: u32,
-    pub extended: bool,
-    /// Its own open lists, in an extended market.
-    lists: Vec<OpenList>,
+    /// Whether many orders have the self-trade prevention mode `Transfer`.
+    pub uses_stp_transfer: bool,
     /// Its order that closed last.
-    closed: Option<TrackedOrder>,
-    /// Its list that was done last.
-    done: Option<OpenList>,
+    pub closed: Option<TrackedOrder>,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct OpenList {
-    list: OrderListId,
-    account: AccountId,
-    instrument: InstrumentId,
-    client_order_id: ClientOrderId,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct TrackedOrder {
-    order: OrderId,
-    account: AccountId,
-    instrument: InstrumentId,
-    price: Price,
-    quantity: Quantity,
-    client_order_id: ClientOrderId,
+pub struct TrackedOrder {
+    pub order: OrderId,
+    pub account: AccountId,
+    pub instrument: InstrumentId,
+    pub price: Price,
+    pub quantity: Quantity,
+    pub client_order_id: ClientOrderId,
 }
 
 /// The most open orders that are tracked. With late responses there could be more.
-const OPEN_MAX: usize = 1 << 16;
+pub const OPEN_MAX: usize = 1 << 16;
+
+/// A market that builds on a [`Market`] and may send more kinds of commands.
+pub trait Variant {
+    fn base(&mut self) -> &mut Market;
+
+    /// Makes two in five of the commands.
+    fn command(&mut self, instrument: usize) -> Command;
+
+    /// Chooses the options of the new order of a cancel-replace.
+    fn replacement_terms(&mut self, request: &mut OrderRequest) -> OrderTerms;
+
+    /// Makes a command invalid whose kind only this variant sends. It may use the given bad values.
+    fn spoil_own(&mut self, command: &mut Command, number: u64, id: u32, order: OrderId);
+}
+
+impl Variant for Market {
+    fn base(&mut self) -> &mut Market {
+        self
+    }
+
+    fn command(&mut self, instrument: usize) -> Command {
+        self.new_order(instrument, OrderKind::Limit)
+    }
+
+    fn replacement_terms(&mut self, _: &mut OrderRequest) -> OrderTerms {
+        OrderTerms::NONE
+    }
+
+    fn spoil_own(&mut self, _: &mut Command, _: u64, _: u32, _: OrderId) {}
+}
 
 impl Market {
     /// A market for the accounts with these ids; ids of a venue of this shape are 1 … `accounts`.
@@ -81,50 +98,56 @@ impl Market {
             indexes: HashMap::new(),
             removed: OrderId::NONE,
             requests: 0,
-            extended: false,
-            lists: Vec::new(),
+            uses_stp_transfer: false,
             closed: None,
-            done: None,
         }
     }
 
     /// The next command; the caller fills in its origin and its deadline.
     #[expect(clippy::should_implement_trait, reason = "it never ends, and it is shown events")]
     pub fn next(&mut self) -> Command {
-        self.requests = self.requests.wrapping_add(1);
-        let instrument = self.move_price();
-        let too_many = self.open.len() > self.shape.open_orders as usize;
-        let mut command = match self.random.below(1_000) {
-            _ if too_many && !self.random.one_in(3) => self.cancel(),
-            0..400 if self.extended => self.extended_command(instrument),
-            0..480 => self.new_order(instrument, OrderKind::Limit),
-            480..600 => self.cancel(),
-            600..640 => self.cancel_named(),
-            640..690 => self.amend(),
-            690..760 => self.new_order(instrument, OrderKind::Market),
-            760..800 => self.new_order(instrument, OrderKind::LimitMaker),
+        Market::next_of(self)
+    }
+
+    /// The next command of a variant.
+    pub fn next_of(variant: &mut impl Variant) -> Command {
+        let market = variant.base();
+        market.requests = market.requests.wrapping_add(1);
+        let instrument = market.move_price();
+        let too_many = market.open.len() > market.shape.open_orders as usize;
+        let mut command = match market.random.below(1_000) {
+            _ if too_many && !market.random.one_in(3) => market.cancel(),
+            0..400 => variant.command(instrument),
+            400..480 => market.new_order(instrument, OrderKind::Limit),
+            480..600 => market.cancel(),
+            600..640 => market.cancel_named(),
+            640..690 => market.amend(),
+            690..760 => market.new_order(instrument, OrderKind::Market),
+            760..800 => market.new_order(instrument, OrderKind::LimitMaker),
             800..880 => {
-                let kind = self.random.pick(&[
+                let kind = market.random.pick(&[
                     OrderKind::StopLoss,
                     OrderKind::StopLossLimit,
                     OrderKind::TakeProfit,
                     OrderKind::TakeProfitLimit,
                 ]);
-                self.new_order(instrument, kind)
+                market.new_order(instrument, kind)
             }
-            880..940 => self.cancel_replace(instrument),
-            940..943 => self.cancel_all(instrument),
-            943..960 => match self.new_order(instrument, OrderKind::Limit) {
+            880..940 => Market::cancel_replace(variant, instrument),
+            940..943 => market.cancel_all(instrument),
+            943..960 => match market.new_order(instrument, OrderKind::Limit) {
                 Command::NewOrder(order) => NewOrder { dry_run: true, ..order }.into(),
                 other => other,
             },
-            _ => self.new_order(instrument, OrderKind::Limit),
+            _ => market.new_order(instrument, OrderKind::Limit),
         };
-        if self.random.below(1_000) < u64::from(self.shape.bad_per_mille) {
-            self.spoil(&mut command);
+        let market = variant.base();
+        if market.random.below(1_000) < u64::from(market.shape.bad_per_mille) {
+            Market::spoil(variant, &mut command);
         }
+        let market = variant.base();
         let envelope = command.envelope_mut();
-        (envelope.session, envelope.request) = (self.tag as u32, self.requests);
+        (envelope.session, envelope.request) = (market.tag as u32, market.requests);
         command
     }
 
@@ -132,8 +155,7 @@ impl Market {
     pub fn observe(&mut self, event: &Event) {
         match event {
             Event::OrderAccepted(accepted)
-                if self.accounts.contains(&accepted.request.account.0)
-                    && accepted.request.instrument.0 <= self.shape.instruments =>
+                if self.is_own(accepted.request.account, accepted.request.instrument) =>
             {
                 self.remember(accepted.order, &accepted.request);
             }
@@ -141,19 +163,26 @@ impl Market {
                 self.forget(filled.account, filled.order);
             }
             Event::OrderClosed(closed) => self.forget(closed.account, closed.order),
-            Event::OrderAmended(amended) => {
-                let index = self.indexes.get(&amended.order);
-                if let Some(open) = index.and_then(|&index| self.open.get_mut(index as usize)) {
-                    (open.quantity, open.client_order_id) =
-                        (amended.quantity, amended.client_order_id);
-                }
-            }
-            _ if self.extended => self.observe_extended(event),
+            Event::OrderAmended(amended) => self.change(amended.order, |open| {
+                open.quantity = amended.quantity;
+                open.client_order_id = amended.client_order_id;
+            }),
             _ => {}
         }
     }
 
-    fn remember(&mut self, order: OrderId, request: &OrderRequest) {
+    pub fn is_own(&self, account: AccountId, instrument: InstrumentId) -> bool {
+        self.accounts.contains(&account.0) && instrument.0 <= self.shape.instruments
+    }
+
+    pub fn change(&mut self, order: OrderId, change: impl FnOnce(&mut TrackedOrder)) {
+        let index = self.indexes.get(&order);
+        if let Some(open) = index.and_then(|&index| self.open.get_mut(index as usize)) {
+            change(open);
+        }
+    }
+
+    pub fn remember(&mut self, order: OrderId, request: &OrderRequest) {
         let OrderRequest { account, instrument, price, quantity, client_order_id, .. } = *request;
         if self.open.len() < OPEN_MAX {
             self.indexes.insert(order, self.open.len() as u32);
@@ -197,12 +226,12 @@ impl Market {
         instrument
     }
 
-    fn account(&mut self) -> AccountId {
+    pub fn account(&mut self) -> AccountId {
         let count = u64::from(self.accounts.end - self.accounts.start);
         AccountId(self.accounts.start + self.random.below(count) as u32)
     }
 
-    fn client_order_id(&mut self) -> ClientOrderId {
+    pub fn client_order_id(&mut self) -> ClientOrderId {
         // `m<tag>-<number>` without the cost of formatting.
         let mut bytes = [0; 36];
         let mut length = 0;
@@ -226,18 +255,18 @@ impl Market {
     }
 
     /// The price `ticks` ticks above the mid price, and at least one tick.
-    fn price(&self, instrument: usize, ticks: i64) -> Price {
+    pub fn price(&self, instrument: usize, ticks: i64) -> Price {
         let Template { price, tick, .. } = *template_of(instrument as u32);
         let at = (price / tick) as i64 + self.mids[instrument] + ticks;
         Price(at.max(1) as u64 * tick)
     }
 
-    fn quantity(&mut self, instrument: usize) -> Quantity {
+    pub fn quantity(&mut self, instrument: usize) -> Quantity {
         let Template { step, steps_min, steps_range, .. } = *template_of(instrument as u32);
         Quantity((steps_min + self.random.below(steps_range)) * step)
     }
 
-    fn request(&mut self, instrument: usize, kind: OrderKind) -> OrderRequest {
+    pub fn request(&mut self, instrument: usize, kind: OrderKind) -> OrderRequest {
         let side = self.random.pick(Side::ALL);
         let better = if side == Side::Buy { 1 } else { -1 };
         let mut request = OrderRequest {
@@ -283,7 +312,7 @@ impl Market {
             request.stp_mode = self.random.pick(&StpMode::ALL[..5]);
         }
         // This mode needs both orders to have it, so it is chosen often.
-        if self.extended && self.random.one_in(4) {
+        if self.uses_stp_transfer && self.random.one_in(4) {
             request.stp_mode = StpMode::Transfer;
         }
         if self.random.one_in(50) {
@@ -292,12 +321,12 @@ impl Market {
         request
     }
 
-    fn new_order(&mut self, instrument: usize, kind: OrderKind) -> Command {
+    pub fn new_order(&mut self, instrument: usize, kind: OrderKind) -> Command {
         let request = self.request(instrument, kind);
         NewOrder { envelope: Envelope::INTERNAL, request, dry_run: false }.into()
     }
 
-    fn some_open(&mut self) -> TrackedOrder {
+    pub fn some_open(&mut self) -> TrackedOrder {
         if self.open.is_empty() {
             let account = self.account();
             return TrackedOrder {
@@ -352,27 +381,26 @@ impl Market {
             .into()
     }
 
-    fn cancel_replace(&mut self, instrument: usize) -> Command {
-        let open = self.some_open();
-        let mut request = self.request(instrument, OrderKind::Limit);
+    fn cancel_replace(variant: &mut impl Variant, instrument: usize) -> Command {
+        let market = variant.base();
+        let open = market.some_open();
+        let mut request = market.request(instrument, OrderKind::Limit);
         // Usually a plausible target: an order of the same account on the same instrument.
-        if !self.random.one_in(8) {
-            request = self.request(open.instrument.0 as usize - 1, request.kind);
+        if !market.random.one_in(8) {
+            request = market.request(open.instrument.0 as usize - 1, request.kind);
             request.account = open.account;
         }
-        if self.random.one_in(4) {
+        if market.random.one_in(4) {
             request.client_order_id = open.client_order_id;
         }
-        let terms = match self.extended && self.random.one_in(3) {
-            true => self.add_options(&mut request),
-            false => OrderTerms::NONE,
-        };
+        let terms = variant.replacement_terms(&mut request);
+        let market = variant.base();
         CancelReplace {
             terms,
             envelope: Envelope::INTERNAL,
-            mode: self.random.pick(CancelReplaceMode::ALL),
-            restrictions: self.restrictions(),
-            cancel_order: if self.random.one_in(2) { open.order } else { OrderId::NONE },
+            mode: market.random.pick(CancelReplaceMode::ALL),
+            restrictions: market.restrictions(),
+            cancel_order: if market.random.one_in(2) { open.order } else { OrderId::NONE },
             cancel_original_client_order_id: open.client_order_id,
             cancel_client_order_id: ClientOrderId::EMPTY,
             request,

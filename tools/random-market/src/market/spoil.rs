@@ -3,23 +3,24 @@
 use super::*;
 
 impl Market {
-    pub(super) fn spoil(&mut self, command: &mut Command) {
-        let open = self.some_open();
-        let number = self.bad_number();
-        let id = self.random.pick(&[0, 0, self.mids.len() as u32 + 1, 77_777, u32::MAX]);
-        let order = match self.random.below(4) {
-            0 => self.removed,
+    pub(super) fn spoil(variant: &mut impl Variant, command: &mut Command) {
+        let market = variant.base();
+        let open = market.some_open();
+        let number = market.bad_number();
+        let id = market.random.pick(&[0, 0, market.mids.len() as u32 + 1, 77_777, u32::MAX]);
+        let order = match market.random.below(4) {
+            0 => market.removed,
             1 => OrderId(number),
             2 => OrderId(open.order.0 + 1),
             _ => OrderId::NONE,
         };
-        let choice = self.random.below(4);
+        let choice = market.random.below(4);
         match command {
-            Command::NewOrder(it) => self.spoil_request(&mut it.request, number, id),
+            Command::NewOrder(it) => market.spoil_request(&mut it.request, number, id),
             Command::CancelReplace(it) => match choice {
                 0 => it.cancel_order = order,
                 1 => it.cancel_original_client_order_id = ClientOrderId::EMPTY,
-                _ => self.spoil_request(&mut it.request, number, id),
+                _ => market.spoil_request(&mut it.request, number, id),
             },
             Command::CancelOrder(it) => match choice {
                 0 => it.instrument = InstrumentId(id),
@@ -36,7 +37,7 @@ impl Market {
                 0 => it.account = AccountId(id),
                 _ => it.instrument = InstrumentId(id),
             },
-            Command::AmendOrder(it) => match self.random.below(6) {
+            Command::AmendOrder(it) => match market.random.below(6) {
                 0 => it.quantity = Quantity(number),
                 1 => it.new_client_order_id = ClientOrderId::EMPTY,
                 2 => it.new_client_order_id = open.client_order_id,
@@ -44,11 +45,11 @@ impl Market {
                 4 => it.account = AccountId(id),
                 _ => it.order = order,
             },
-            other => self.spoil_extended(other, number, id, order),
+            other => variant.spoil_own(other, number, id, order),
         }
     }
 
-    pub(super) fn spoil_request(&mut self, request: &mut OrderRequest, number: u64, id: u32) {
+    pub fn spoil_request(&mut self, request: &mut OrderRequest, number: u64, id: u32) {
         match self.random.below(20) {
             0 => request.instrument = InstrumentId(id),
             1 => request.account = AccountId(id),
@@ -82,7 +83,7 @@ impl Market {
         }
     }
 
-    pub(super) fn bad_number(&mut self) -> u64 {
+    fn bad_number(&mut self) -> u64 {
         let small = self.random.below(3);
         let any = self.random.number();
         let largest = Price::MAX.0;
