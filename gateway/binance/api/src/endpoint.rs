@@ -116,16 +116,44 @@ pub enum Handler {
     ListenKey(ListenKeyAction),
 }
 
+/// Names of parameters.
+pub type Names = &'static [&'static str];
+pub type Weight = fn(&Params<'_>) -> u32;
+
 /// One endpoint of the API.
 pub struct Endpoint {
     pub method: Method,
     pub security: Security,
     /// Mandatory parameters. They are checked first, before the signature.
-    pub mandatory: &'static [&'static str],
+    pub mandatory: Names,
     /// Optional parameters. Spot rejects a parameter that is in neither list (-1104), and futures ignore it.
-    pub optional: &'static [&'static str],
-    pub weight: fn(&Params<'_>) -> u32,
+    pub optional: Names,
+    pub weight: Weight,
     pub handler: Handler,
+}
+
+/// Defines an endpoint that needs no key.
+pub const fn public(
+    method: Method,
+    mandatory: Names,
+    optional: Names,
+    weight: Weight,
+    handler: Handler,
+) -> Endpoint {
+    Endpoint { method, security: Security::None, mandatory, optional, weight, handler }
+}
+
+/// Defines an endpoint that needs a signature. One that sends a command needs the permission to trade.
+pub const fn signed(
+    method: Method,
+    mandatory: Names,
+    optional: Names,
+    weight: Weight,
+    handler: Handler,
+) -> Endpoint {
+    let security =
+        if matches!(handler, Handler::Command(_)) { Security::Trade } else { Security::UserData };
+    Endpoint { method, security, mandatory, optional, weight, handler }
 }
 
 impl Endpoint {
@@ -141,14 +169,7 @@ impl Endpoint {
 
     /// Defines a public endpoint without parameters, of weight 1.
     pub const fn immediate(method: Method, handler: fn(&Call<'_>) -> String) -> Endpoint {
-        Endpoint {
-            method,
-            security: Security::None,
-            mandatory: &[],
-            optional: &[],
-            weight: weight::<1>,
-            handler: Handler::Immediate(handler),
-        }
+        public(method, &[], &[], weight::<1>, Handler::Immediate(handler))
     }
 
     /// Whether it sends commands.
@@ -159,19 +180,11 @@ impl Endpoint {
     /// Defines an endpoint of another API that sends a command. Its weight is 1.
     pub const fn command(
         method: Method,
-        mandatory: &'static [&'static str],
-        optional: &'static [&'static str],
+        mandatory: Names,
+        optional: Names,
         handler: &'static dyn CommandHandler,
     ) -> Endpoint {
-        let handler = Handler::Command(handler);
-        Endpoint {
-            method,
-            security: Security::Trade,
-            mandatory,
-            optional,
-            weight: weight::<1>,
-            handler,
-        }
+        signed(method, mandatory, optional, weight::<1>, Handler::Command(handler))
     }
 }
 

@@ -1,6 +1,6 @@
 //! The table of all futures endpoints.
 
-use binance_api::endpoint::{Endpoint, Handler, Security, weight};
+use binance_api::endpoint::{self, Endpoint, Handler, Names, Weight, weight};
 use binance_api::params::Params;
 use binance_api::table::EndpointTable;
 use binance_streams::ListenKeyAction;
@@ -34,9 +34,6 @@ const CONSOLE_METHODS: &[Method] = &[
     Method::CancelAllAlgoOrders,
     Method::SetLeverage,
 ];
-
-type Names = &'static [&'static str];
-type Weight = fn(&Params<'_>) -> u32;
 
 const NONE: Names = &[];
 const SYMBOL: Names = &["symbol"];
@@ -96,7 +93,7 @@ const fn public(
     weight: Weight,
     handler: Handler,
 ) -> Endpoint {
-    Endpoint { method, security: Security::None, mandatory, optional, weight, handler }
+    endpoint::public(method, mandatory, optional, weight, handler)
 }
 
 /// Defines a signed endpoint. A query needs the permission USER_DATA, and a command TRADE.
@@ -106,8 +103,7 @@ const fn signed(
     weight: Weight,
     handler: Handler,
 ) -> Endpoint {
-    let security = if matches!(handler, Command(_)) { Security::Trade } else { Security::UserData };
-    Endpoint { method, security, mandatory, optional, weight, handler }
+    endpoint::signed(method, mandatory, optional, weight, handler)
 }
 
 const fn listen_key(method: Method, action: ListenKeyAction) -> Endpoint {

@@ -17,68 +17,41 @@ use gateway_core::error::ApiError;
 use gateway_core::state::Views;
 use methods::Method;
 
-use binance_api::endpoint::HistoryQuery;
-use binance_api::endpoint::{Call, Endpoint, Handler, Security, weight};
-use binance_api::params::Params;
+use binance_api::endpoint::{
+    Call, Endpoint, Handler, HistoryQuery, Names, Query, Weight, public, weight,
+};
 use binance_api::rows::Rows;
 
 const KLINES: &[&str] = &["startTime", "endTime", "timeZone", "limit"];
 const SYMBOLS: &[&str] = &["symbol", "symbols", "symbolStatus"];
 
-type Query = fn(&Views, &Call<'_>) -> Result<String, ApiError>;
 type RowsQuery = fn(&Views, &Call<'_>) -> Result<Rows, ApiError>;
 
 /// An endpoint without a key.
 pub(crate) const fn query(
     method: Method,
-    mandatory: &'static [&'static str],
-    optional: &'static [&'static str],
-    weight: fn(&Params<'_>) -> u32,
+    mandatory: Names,
+    optional: Names,
+    weight: Weight,
     run: Query,
 ) -> Endpoint {
-    Endpoint {
-        method,
-        security: Security::None,
-        mandatory,
-        optional,
-        weight,
-        handler: Handler::Query(run),
-    }
+    public(method, mandatory, optional, weight, Handler::Query(run))
 }
 
 /// Like `query`, for an endpoint that may read old trades.
 const fn history(
     method: Method,
-    mandatory: &'static [&'static str],
-    optional: &'static [&'static str],
-    weight: fn(&Params<'_>) -> u32,
+    mandatory: Names,
+    optional: Names,
+    weight: Weight,
     run: HistoryQuery,
 ) -> Endpoint {
-    Endpoint {
-        method,
-        security: Security::None,
-        mandatory,
-        optional,
-        weight,
-        handler: Handler::History(run),
-    }
+    public(method, mandatory, optional, weight, Handler::History(run))
 }
 
 /// Like `query`, for an endpoint whose response may cover all symbols.
-const fn many_symbols(
-    method: Method,
-    optional: &'static [&'static str],
-    weight: fn(&Params<'_>) -> u32,
-    run: RowsQuery,
-) -> Endpoint {
-    Endpoint {
-        method,
-        security: Security::None,
-        mandatory: &[],
-        optional,
-        weight,
-        handler: Handler::Rows(run),
-    }
+const fn many_symbols(method: Method, optional: Names, weight: Weight, run: RowsQuery) -> Endpoint {
+    public(method, &[], optional, weight, Handler::Rows(run))
 }
 
 /// All market data endpoints, as in Binance's documents.
@@ -159,12 +132,11 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
     query(Method::Auction, &["symbol"], &[], weight::<2>, |views, call| {
         rules::auction(&views.market, call)
     }),
-    Endpoint {
-        method: Method::DepthOrders,
-        security: Security::None,
-        mandatory: &["symbol"],
-        optional: &[],
-        weight: weight::<{ order_book::WEIGHT }>,
-        handler: Handler::Snapshot(order_book::snapshot),
-    },
+    public(
+        Method::DepthOrders,
+        &["symbol"],
+        &[],
+        weight::<{ order_book::WEIGHT }>,
+        Handler::Snapshot(order_book::snapshot),
+    ),
 ];

@@ -29,7 +29,7 @@ use methods::Method;
 use crate::audit_trail::{self, AUDIT_TRAIL_WEIGHT};
 use crate::expect::AMEND_WEIGHT;
 use crate::order_handler::OrderHandler;
-use binance_api::endpoint::{Endpoint, Handler, Security, weight};
+use binance_api::endpoint::{Endpoint, Handler, signed, weight};
 use binance_api::params::Params;
 
 /// The optional parameters of a new order, plus the extra ones of a specific request.
@@ -86,85 +86,65 @@ fn prevented_weight(params: &Params<'_>) -> u32 {
     if params.has("orderId") { 20 } else { 2 }
 }
 
-const fn trade(
-    method: Method,
-    mandatory: &'static [&'static str],
-    optional: &'static [&'static str],
-    weight: fn(&Params<'_>) -> u32,
-    run: Handler,
-) -> Endpoint {
-    Endpoint { method, security: Security::Trade, mandatory, optional, weight, handler: run }
-}
-
-const fn read(
-    method: Method,
-    mandatory: &'static [&'static str],
-    optional: &'static [&'static str],
-    weight: fn(&Params<'_>) -> u32,
-    run: Handler,
-) -> Endpoint {
-    Endpoint { method, security: Security::UserData, mandatory, optional, weight, handler: run }
-}
-
 /// Every signed endpoint.
 pub(crate) const ENDPOINTS: &[Endpoint] = &[
-    trade(
+    signed(
         Method::PlaceOrder,
         &["symbol", "side", "type"],
         ORDER,
         weight::<1>,
         Handler::Command(&OrderHandler(orders::place)),
     ),
-    trade(
+    signed(
         Method::TestOrder,
         &["symbol", "side", "type"],
         TEST,
         test_weight,
         Handler::Command(&OrderHandler(orders::test)),
     ),
-    trade(
+    signed(
         Method::CancelOrder,
         &["symbol"],
         &["orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions"],
         weight::<1>,
         Handler::Command(&OrderHandler(orders::cancel)),
     ),
-    trade(
+    signed(
         Method::CancelReplace,
         &["symbol", "side", "type", "cancelReplaceMode"],
         CANCEL_REPLACE,
         weight::<1>,
         Handler::Command(&OrderHandler(orders::cancel_replace)),
     ),
-    trade(
+    signed(
         Method::AmendOrder,
         &["symbol", "newQty"],
         &["orderId", "origClientOrderId", "newClientOrderId"],
         weight::<AMEND_WEIGHT>,
         Handler::Command(&OrderHandler(orders::amend)),
     ),
-    trade(
+    signed(
         Method::CancelAllOrders,
         &["symbol"],
         &[],
         weight::<1>,
         Handler::Command(&OrderHandler(orders::cancel_all)),
     ),
-    trade(
+    signed(
         Method::PlaceLegacyOco,
         &["symbol", "side", "quantity", "price"],
         lists::PLAIN_OCO,
         weight::<1>,
         Handler::Command(&OrderHandler(lists::plain_oco)),
     ),
-    trade(
+    signed(
         Method::PlaceOco,
         &["symbol", "side", "quantity", "aboveType", "belowType"],
         lists::OCO,
         weight::<1>,
         Handler::Command(&OrderHandler(lists::oco)),
     ),
-    trade(
+    signed(
         Method::PlaceOto,
         &[
             "symbol",
@@ -179,7 +159,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         weight::<1>,
         Handler::Command(&OrderHandler(lists::oto)),
     ),
-    trade(
+    signed(
         Method::PlaceOtoco,
         &[
             "symbol",
@@ -194,14 +174,14 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         weight::<1>,
         Handler::Command(&OrderHandler(lists::otoco)),
     ),
-    trade(
+    signed(
         Method::PlaceOpo,
         &["symbol", "workingType", "workingSide", "workingQuantity", "pendingType", "pendingSide"],
         lists::OPO,
         weight::<1>,
         Handler::Command(&OrderHandler(lists::opo)),
     ),
-    trade(
+    signed(
         Method::PlaceOpoco,
         &[
             "symbol",
@@ -215,99 +195,105 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         weight::<1>,
         Handler::Command(&OrderHandler(lists::opoco)),
     ),
-    trade(
+    signed(
         Method::CancelOrderList,
         &["symbol"],
         &["orderListId", "listClientOrderId", "newClientOrderId"],
         weight::<1>,
         Handler::Command(&OrderHandler(lists::cancel)),
     ),
-    read(
+    signed(
         Method::OrderStatus,
         &["symbol"],
         &["orderId", "origClientOrderId"],
         weight::<4>,
         Handler::History(history::order),
     ),
-    read(
+    signed(
         Method::OpenOrders,
         &[],
         &["symbol"],
         open_orders_weight,
         Handler::Query(queries::open_orders),
     ),
-    read(
+    signed(
         Method::AllOrders,
         &["symbol"],
         &["orderId", "startTime", "endTime", "limit"],
         weight::<20>,
         Handler::History(history::all_orders),
     ),
-    read(
+    signed(
         Method::MyTrades,
         &["symbol"],
         &["orderId", "startTime", "endTime", "fromId", "limit"],
         my_trades_weight,
         Handler::History(history::my_trades),
     ),
-    read(
+    signed(
         Method::MyPreventedMatches,
         &["symbol"],
         &["preventedMatchId", "orderId", "fromPreventedMatchId", "limit"],
         prevented_weight,
         Handler::Query(queries::prevented_matches),
     ),
-    read(
+    signed(
         Method::OrderLife,
         &[],
         &["orderId", "origClientOrderId"],
         weight::<AUDIT_TRAIL_WEIGHT>,
         Handler::Blocking(audit_trail::read),
     ),
-    read(
+    signed(
         Method::OrderAmendments,
         &["symbol", "orderId"],
         &["fromExecutionId", "limit"],
         weight::<4>,
         Handler::Query(queries::amendments),
     ),
-    read(
+    signed(
         Method::AccountStatus,
         &[],
         &["omitZeroBalances"],
         weight::<20>,
         Handler::Query(account::account),
     ),
-    read(Method::Commission, &["symbol"], &[], weight::<20>, Handler::Query(account::commission)),
-    read(
+    signed(Method::Commission, &["symbol"], &[], weight::<20>, Handler::Query(account::commission)),
+    signed(
         Method::OrderRateLimits,
         &[],
         &[],
         weight::<40>,
         Handler::Query(account::order_rate_limits),
     ),
-    read(Method::MyFilters, &["symbol"], &[], weight::<40>, Handler::Query(account::my_filters)),
-    read(
+    signed(Method::MyFilters, &["symbol"], &[], weight::<40>, Handler::Query(account::my_filters)),
+    signed(
         Method::MyAllocations,
         &["symbol"],
         &["startTime", "endTime", "fromAllocationId", "limit", "orderId"],
         weight::<20>,
         Handler::Query(account::allocations),
     ),
-    read(Method::MyLatency, &[], &[], weight::<20>, Handler::Blocking(latency::my_latency)),
-    read(
+    signed(Method::MyLatency, &[], &[], weight::<20>, Handler::Blocking(latency::my_latency)),
+    signed(
         Method::OrderListStatus,
         &[],
         &["orderListId", "origClientOrderId"],
         weight::<4>,
         Handler::Query(queries::order_list),
     ),
-    read(
+    signed(
         Method::AllOrderLists,
         &[],
         &["fromId", "startTime", "endTime", "limit"],
         weight::<20>,
         Handler::History(history::all_order_lists),
     ),
-    read(Method::OpenOrderLists, &[], &[], weight::<6>, Handler::Query(queries::open_order_lists)),
+    signed(
+        Method::OpenOrderLists,
+        &[],
+        &[],
+        weight::<6>,
+        Handler::Query(queries::open_order_lists),
+    ),
 ];

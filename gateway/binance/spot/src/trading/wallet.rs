@@ -19,20 +19,19 @@ use crate::expect::CommandResult;
 use crate::expect::Expect;
 use crate::order_handler::OrderHandler;
 use crate::responses::bnb_burn_status;
-use binance_api::endpoint::{Call, Endpoint, Handler, Query, Security, weight};
+use binance_api::endpoint::{Call, Endpoint, Handler, Query, signed, weight};
 
 pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
     signed_query(Method::TradeFees, &["symbol"], trade_fees),
     signed_query(Method::ApiRestrictions, &[], api_restrictions),
     signed_query(Method::BnbBurn, &[], bnb_burn),
-    Endpoint {
-        method: Method::SetBnbBurn,
-        security: Security::Trade,
-        mandatory: &[],
-        optional: &["spotBNBBurn", "interestBNBBurn"],
-        weight: weight::<1>,
-        handler: Handler::Command(&OrderHandler(set_bnb_burn)),
-    },
+    signed(
+        Method::SetBnbBurn,
+        &[],
+        &["spotBNBBurn", "interestBNBBurn"],
+        weight::<1>,
+        Handler::Command(&OrderHandler(set_bnb_burn)),
+    ),
     crate::market::query(Method::DelistSchedule, &[], &[], weight::<1>, delist_schedule),
     signed_query(Method::FundingAssets, &["asset", "needBtcValuation"], funding_assets),
     signed_query(Method::UserAssets, &["asset", "needBtcValuation"], user_assets),
@@ -43,14 +42,7 @@ pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
 ];
 
 const fn signed_query(method: Method, optional: &'static [&'static str], query: Query) -> Endpoint {
-    Endpoint {
-        method,
-        security: Security::UserData,
-        mandatory: &[],
-        optional,
-        weight: weight::<1>,
-        handler: Handler::Query(query),
-    }
+    signed(method, &[], optional, weight::<1>, Handler::Query(query))
 }
 
 /// The caller's rates on one symbol or on all, as decimals without trailing zeros.
