@@ -157,6 +157,15 @@ impl Json {
         json.finish()
     }
 
+    /// An array with one object for each item, as a text of its own.
+    pub fn objects<T>(
+        unit: TimeUnit,
+        items: impl IntoIterator<Item = T>,
+        fields: impl FnMut(&mut Json, T),
+    ) -> String {
+        Json::list(unit, |json| json.each_object(items, fields))
+    }
+
     /// One array as a text of its own.
     #[inline]
     pub fn list(unit: TimeUnit, items: impl FnOnce(&mut Json)) -> String {
@@ -415,6 +424,28 @@ impl Json {
     pub fn object_field(&mut self, name: &str, fields: impl FnOnce(&mut Json)) {
         self.name(name);
         self.object(fields);
+    }
+
+    /// Writes an array with one object for each item.
+    #[inline]
+    pub fn objects_field<T>(
+        &mut self,
+        name: &str,
+        items: impl IntoIterator<Item = T>,
+        fields: impl FnMut(&mut Json, T),
+    ) {
+        self.array_field(name, |json| json.each_object(items, fields));
+    }
+
+    #[inline]
+    fn each_object<T>(
+        &mut self,
+        items: impl IntoIterator<Item = T>,
+        mut fields: impl FnMut(&mut Json, T),
+    ) {
+        for item in items {
+            self.object(|json| fields(json, item));
+        }
     }
 
     #[inline]

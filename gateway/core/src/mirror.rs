@@ -96,13 +96,9 @@ pub fn moved(result: Result<ClockState, String>) -> Result<String, ApiError> {
         }
         json.number_field("candle", it.candle_ns / protocol::MILLISECOND_NS);
         if !it.books.is_empty() {
-            json.array_field("books", |json| {
-                for (name, sequence) in &it.books {
-                    json.object(|json| {
-                        json.text_field("name", name);
-                        json.number_field("sequence", *sequence);
-                    });
-                }
+            json.objects_field("books", &it.books, |json, (name, sequence)| {
+                json.text_field("name", name);
+                json.number_field("sequence", *sequence);
             });
         }
         json.raw_field("shift", &it.shift_ms.to_string());

@@ -661,10 +661,8 @@ impl Session<'_> {
             }
             Method::SessionSubscriptions => {
                 let ids = self.subscription_ids();
-                Ok(Json::list(self.connect_params.unit, |json| {
-                    for id in ids {
-                        json.object(|json| json.number_field("subscriptionId", id));
-                    }
+                Ok(Json::objects(self.connect_params.unit, ids, |json, id| {
+                    json.number_field("subscriptionId", id)
                 }))
             }
             Method::Subscribe => {

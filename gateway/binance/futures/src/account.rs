@@ -13,7 +13,7 @@ use protocol::command::account_permission;
 use protocol::futures::{MarginType, PositionSide};
 use protocol::{Amount, RateLimitKind};
 
-use crate::fields::{Fields, list};
+use crate::fields::Fields;
 use crate::order_json::symbol;
 use crate::read::{self, LIMIT_MAX};
 use crate::{names, statistics};
@@ -78,17 +78,13 @@ fn status(views: &Views, call: &Call<'_>, version: Version) -> QueryResult {
             permissions(json, account);
         }
         wallet_fields(json, main.map_or(&MarginSummary::default(), |(_, margin)| margin), true);
-        json.array_field("assets", |json| {
-            for (name, margin) in &wallets {
-                json.object(|json| {
-                    json.text_field("asset", name);
-                    wallet_fields(json, margin, false);
-                    if version == Version::V2 {
-                        json.flag_field("marginAvailable", true);
-                    }
-                    json.time_field("updateTime", margin.updated);
-                });
+        json.objects_field("assets", &wallets, |json, (name, margin)| {
+            json.text_field("asset", name);
+            wallet_fields(json, margin, false);
+            if version == Version::V2 {
+                json.flag_field("marginAvailable", true);
             }
+            json.time_field("updateTime", margin.updated);
         });
         json.array_field("positions", |json| {
             rows.iter().for_each(|row| json.object(|json| account_position(json, row, version)));
@@ -169,7 +165,7 @@ fn account_position(json: &mut Json, row: &PositionRow<'_>, version: Version) {
 
 pub(crate) fn balances(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = read::account(views, call)?;
-    Ok(list(call.unit, wallets(views, account), |json, (name, margin)| {
+    Ok(Json::objects(call.unit, wallets(views, account), |json, (name, margin)| {
         json.text_field("accountAlias", account.name.as_str());
         json.text_field("asset", name);
         json.decimal_field("balance", margin.wallet_balance);
@@ -202,7 +198,7 @@ pub(crate) fn positions_v3(views: &Views, call: &Call<'_>) -> QueryResult {
 fn position_risk(views: &Views, call: &Call<'_>, version: Version) -> QueryResult {
     let (account, contracts) = (read::account(views, call)?, read::contracts(views, call.params)?);
     let rows = positions(views, account, &wallets(views, account), contracts, version);
-    Ok(list(call.unit, &rows, |json, row| {
+    Ok(Json::objects(call.unit, &rows, |json, row| {
         let (contract, figures) = row;
         position_fields(json, row);
         json.decimal_field("entryPrice", figures.entry_price);
@@ -236,7 +232,7 @@ pub(crate) fn symbol_config(views: &Views, call: &Call<'_>) -> QueryResult {
         read::contracts(views, call.params)?.into_iter().filter_map(|(instrument, contract)| {
             Some((contract, views.accounts.settings(account, instrument.id)?))
         });
-    Ok(list(call.unit, rows, |json, (contract, settings)| {
+    Ok(Json::objects(call.unit, rows, |json, (contract, settings)| {
         json.text_field("symbol", contract.symbol());
         json.text_field("marginType", settings.margin_type.as_str());
         json.flag_field("isAutoAddMargin", false);
@@ -275,7 +271,7 @@ pub(crate) fn commission_rates(views: &Views, call: &Call<'_>) -> QueryResult {
 pub(crate) fn order_limits(_: &Views, call: &Call<'_>) -> QueryResult {
     let rules = call.shared.limits().rules(LimitScope::Futures);
     let rules = rules.of(RateLimitKind::Orders);
-    Ok(list(call.unit, rules, |json, rule| {
+    Ok(Json::objects(call.unit, rules, |json, rule| {
         rate_limit(
             json,
             rule.kind.as_str(),
@@ -317,7 +313,7 @@ pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
     });
     // Binance has removed the parameter `page`, so it has no effect here either.
     let rows = bounded(rows, page.is_from_start, page.limit);
-    Ok(list(call.unit, rows, |json, row| {
+    Ok(Json::objects(call.unit, rows, |json, row| {
         let wallet = views.market.wallets().find(|(wallet, _)| *wallet == row.asset);
         let trade = if row.trade.0 == 0 { String::new() } else { row.trade.0.to_string() };
         json.text_field("symbol", symbol(&views.market, row.instrument));
@@ -345,7 +341,7 @@ pub(crate) fn margin_changes(views: &Views, call: &Call<'_>) -> QueryResult {
             && page.holds(0, row.stamp)
             && wanted.is_none_or(|it| it == type_of(row.amount))
     });
-    Ok(list(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
+    Ok(Json::objects(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
         json.text_field("symbol", contract.symbol());
         json.number_field("type", type_of(row.amount));
         json.text_field("deltaType", "USER_ADJUST");

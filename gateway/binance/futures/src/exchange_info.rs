@@ -13,7 +13,7 @@ use protocol::futures::{AlgoKind, FUNDING_RATE_MAX, TRIGGER_PROTECT};
 use protocol::instrument::{Filters, LotSize};
 use protocol::{InstrumentStatus, MILLISECOND_NS, MINUTE_NS, SCALE, Stamp};
 
-use crate::fields::{Fields, list};
+use crate::fields::Fields;
 use crate::read::{self, Listed, places};
 
 /// The delivery date that Binance shows for a perpetual contract, in December 2100.
@@ -36,14 +36,10 @@ pub(crate) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<String, Ap
             }
         });
         json.array_field("exchangeFilters", |_| {});
-        json.array_field("assets", |json| {
-            for asset in assets {
-                json.object(|json| {
-                    json.text_field("asset", asset);
-                    json.flag_field("marginAvailable", true);
-                    json.text_field("autoAssetExchange", "0");
-                });
-            }
+        json.objects_field("assets", assets, |json, asset| {
+            json.text_field("asset", asset);
+            json.flag_field("marginAvailable", true);
+            json.text_field("autoAssetExchange", "0");
         });
         json.array_field("symbols", |json| {
             contracts().for_each(|listed| json.object(|json| symbol(json, listed)));
@@ -154,7 +150,7 @@ fn filters(json: &mut Json, filters: &Filters) {
 }
 
 pub(crate) fn funding_info(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
-    Ok(list(call.unit, views.market.contracts(), |json, listed @ (_, contract)| {
+    Ok(Json::objects(call.unit, views.market.contracts(), |json, listed @ (_, contract)| {
         json.text_field("symbol", contract.symbol());
         json.rate_field("adjustedFundingRateCap", FUNDING_RATE_MAX);
         json.rate_field("adjustedFundingRateFloor", -FUNDING_RATE_MAX);
@@ -164,20 +160,17 @@ pub(crate) fn funding_info(views: &Views, call: &Call<'_>) -> Result<String, Api
 }
 
 pub(crate) fn leverage_brackets(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
-    Ok(list(call.unit, read::contracts(views, call.params)?, |json, (_, contract)| {
+    Ok(Json::objects(call.unit, read::contracts(views, call.params)?, |json, (_, contract)| {
         json.text_field("symbol", contract.symbol());
         json.number_field("notionalCoef", 1_u32);
-        json.array_field("brackets", |json| {
-            for (number, range) in (1..).zip(contract.definition.ranges()) {
-                json.object(|json| {
-                    json.number_field("bracket", number);
-                    json.number_field("initialLeverage", range.bracket.leverage);
-                    json.trimmed_number_field("notionalCap", range.bracket.cap.0);
-                    json.trimmed_number_field("notionalFloor", range.floor.0);
-                    json.trimmed_number_field("maintMarginRatio", range.bracket.rate);
-                    json.trimmed_number_field("cum", range.deduction.0);
-                });
-            }
+        let brackets = (1..).zip(contract.definition.ranges());
+        json.objects_field("brackets", brackets, |json, (number, range)| {
+            json.number_field("bracket", number);
+            json.number_field("initialLeverage", range.bracket.leverage);
+            json.trimmed_number_field("notionalCap", range.bracket.cap.0);
+            json.trimmed_number_field("notionalFloor", range.floor.0);
+            json.trimmed_number_field("maintMarginRatio", range.bracket.rate);
+            json.trimmed_number_field("cum", range.deduction.0);
         });
     }))
 }

@@ -1,7 +1,7 @@
-//! The forms of decimals that only the JSON of futures has, and lists of objects.
+//! The forms of decimals that only the JSON of futures has.
 
 use gateway_core::exchange_info::shape::decimal_text;
-use gateway_core::json::{Json, TimeUnit};
+use gateway_core::json::Json;
 use protocol::Amount;
 
 /// Each value is in units of 10^-8.
@@ -34,17 +34,4 @@ impl Fields for Json {
 pub(crate) fn trimmed(units: i128) -> String {
     let sign = if units < 0 { "-" } else { "" };
     format!("{sign}{}", decimal_text(units.unsigned_abs()))
-}
-
-/// Encodes a list with one object for each item.
-pub(crate) fn list<T>(
-    unit: TimeUnit,
-    items: impl IntoIterator<Item = T>,
-    mut write: impl FnMut(&mut Json, T),
-) -> String {
-    Json::list(unit, |json| {
-        for item in items {
-            json.object(|json| write(json, item));
-        }
-    })
 }

@@ -11,7 +11,7 @@ use gateway_core::state::limits::DAY_NS;
 use marketdata::{Instrument, Interval, PriceSeries, Ticker};
 use protocol::{Amount, Price, SCALE, Side, Stamp};
 
-use crate::fields::{Fields, list};
+use crate::fields::Fields;
 use crate::read::{self, LIMIT_MAX, Listed};
 
 type QueryResult = Result<String, ApiError>;
@@ -162,7 +162,7 @@ fn one_or_all(
         fields(json, listed);
     };
     if !call.params.has("symbol") {
-        return Ok(list(call.unit, views.market.contracts(), row));
+        return Ok(Json::objects(call.unit, views.market.contracts(), row));
     }
     let listed = read::contract(&views.market, call.params)?;
     Ok(Json::of(call.unit, |json| row(json, listed)))
@@ -190,7 +190,7 @@ pub(crate) fn funding_rates(views: &Views, call: &Call<'_>) -> QueryResult {
     }
     rows.sort_by_key(|(_, funding)| funding.time);
     let rows = bounded(rows.into_iter(), page.is_from_start, page.limit);
-    Ok(list(call.unit, rows, |json, (symbol, funding)| {
+    Ok(Json::objects(call.unit, rows, |json, (symbol, funding)| {
         json.text_field("symbol", symbol);
         json.rate_field("fundingRate", funding.rate);
         json.time_field("fundingTime", funding.time);

@@ -11,7 +11,6 @@ use gateway_core::json::Json;
 use gateway_core::state::Views;
 use protocol::{AlgoId, InstrumentId, OrderId, Side};
 
-use crate::fields::list;
 use crate::order_json::{queried_algo_order, queried_order, symbol};
 use crate::read;
 
@@ -42,7 +41,7 @@ pub(crate) fn open_order(views: &Views, call: &Call<'_>) -> QueryResult {
 }
 
 fn order_history(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
-    Ok(list(call.unit, orders, |json, order| {
+    Ok(Json::objects(call.unit, orders, |json, order| {
         queried_order(json, views, order);
         json.text_field("pair", symbol(&views.market, order.instrument));
         // This field and `baseQty` of a trade are for COIN-M contracts.
@@ -57,7 +56,7 @@ pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
     }
     ids.sort_unstable();
     let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
-    Ok(list(call.unit, orders, |json, order| queried_order(json, views, order)))
+    Ok(Json::objects(call.unit, orders, |json, order| queried_order(json, views, order)))
 }
 
 pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -127,7 +126,7 @@ pub(crate) fn open_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
         .futures
         .open_algos()
         .filter(|algo| is_selected(algo.request.instrument) && id.is_none_or(|id| id == algo.id.0));
-    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
+    Ok(Json::objects(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
 }
 
 pub(crate) fn all_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -138,7 +137,7 @@ pub(crate) fn all_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
         .algos()
         .filter(|algo| is_selected(algo.request.instrument) && page.holds(algo.id.0, algo.created));
     let algos = bounded(algos, page.is_from_start, page.limit);
-    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
+    Ok(Json::objects(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
 }
 
 pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -153,7 +152,8 @@ pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
         order.is_none_or(|order| fill.order.0 == order) && page.holds(fill.trade.0, fill.stamp)
     });
     let asset = contract.definition.margin_asset.as_str();
-    Ok(list(call.unit, bounded(fills, page.is_from_start, page.limit), |json, (fill, result)| {
+    let fills = bounded(fills, page.is_from_start, page.limit);
+    Ok(Json::objects(call.unit, fills, |json, (fill, result)| {
         json.text_field("symbol", contract.symbol());
         json.number_field("id", fill.trade.0);
         json.number_field("orderId", fill.order.0);

@@ -10,7 +10,7 @@ use marketdata::{Contract, PositionsSample};
 use protocol::futures::{MarginType, PositionSide, mul_div, scaled};
 use protocol::{AccountId, MINUTE_NS, SCALE, Stamp};
 
-use crate::fields::{Fields, list};
+use crate::fields::Fields;
 use crate::read;
 
 type QueryResult = Result<String, ApiError>;
@@ -50,7 +50,7 @@ fn samples(
     let first = page.start.0.max(call.now.0.saturating_sub(KEPT_NS)).div_ceil(period_ns);
     let times = (first..=page.end.min(call.now).0 / period_ns).map(|it| Stamp(it * period_ns));
     let rows = times.filter_map(|time| contract.positions_at(time)).filter(has_value);
-    Ok(list(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
+    Ok(Json::objects(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
         json.text_field("symbol", contract.symbol());
         write(json, &row);
         json.time_field("timestamp", row.time);
@@ -113,7 +113,7 @@ pub(crate) fn adl_quantiles(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = read::account(views, call)?;
     let mut contracts = read::contracts(views, call.params)?;
     contracts.retain(|it| account.futures.positions().any(|position| position.0 == it.0.id));
-    Ok(list(call.unit, contracts, |json, (instrument, contract)| {
+    Ok(Json::objects(call.unit, contracts, |json, (instrument, contract)| {
         let sides = [PositionSide::Both, PositionSide::Long, PositionSide::Short];
         let [both, long, short] = sides.map(|side| adl_quantile(views, contract, account.id, side));
         let is_cross = views

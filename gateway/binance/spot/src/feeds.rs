@@ -172,11 +172,7 @@ fn status(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
             Some(problem) => json.text_field("problem", problem),
             None => json.null_field("problem"),
         }
-        json.array_field("sources", |json| {
-            for source in sources {
-                json.object(|json| source_status(json, view, source));
-            }
-        });
+        json.objects_field("sources", sources, |json, source| source_status(json, view, source));
     }))
 }
 
@@ -251,20 +247,15 @@ fn history(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     if sources.is_empty() {
         return Err(source_filter.no_match(views));
     }
-    Ok(Json::list(call.unit, |json| {
-        for source in sources {
-            json.object(|json| {
-                BookRow::of_update(&views.venues.current(source), &ObiDepths::default())
-                    .write_head(json);
-                json.array_field("samples", |json| {
-                    views
-                        .venues
-                        .history
-                        .of(source)
-                        .for_each(|sample| json.object(|json| write_sample(json, sample)));
-                });
-            });
-        }
+    Ok(Json::objects(call.unit, sources, |json, source| {
+        BookRow::of_update(&views.venues.current(source), &ObiDepths::default()).write_head(json);
+        json.array_field("samples", |json| {
+            views
+                .venues
+                .history
+                .of(source)
+                .for_each(|sample| json.object(|json| write_sample(json, sample)));
+        });
     }))
 }
 

@@ -46,10 +46,8 @@ impl DisplayOptions {
 
 /// The `symbols` array of exchangeInfo, with Binance's names, as defined.
 pub fn to_json(definitions: &[InstrumentDefinition]) -> Value {
-    let text = Json::list(TimeUnit::Millisecond, |json| {
-        for definition in definitions {
-            json.object(|json| symbol(json, definition, DisplayOptions::AS_DEFINED));
-        }
+    let text = Json::objects(TimeUnit::Millisecond, definitions, |json, definition| {
+        symbol(json, definition, DisplayOptions::AS_DEFINED)
     });
     // The text is valid JSON, because `other_filters` validates what it writes.
     serde_json::from_str(&text).unwrap_or_default()

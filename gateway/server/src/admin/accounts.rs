@@ -298,15 +298,11 @@ fn write_account(json: &mut Json, views: &Views, account: &Account) {
     json.number_field("tradeGroup", account.trade_group);
     write_words(json, "permissions", account.permissions, &ACCOUNT_PERMISSIONS);
     json.number_field("openOrders", account.all_open().len() as u64);
-    json.array_field("balances", |json| {
-        for (asset, balance) in account.all_balances() {
-            json.object(|json| {
-                let name = views.market.asset(asset).map_or("", |name| name.as_str());
-                json.text_field("asset", name);
-                json.decimal_field("free", balance.free);
-                json.decimal_field("locked", balance.locked);
-            });
-        }
+    json.objects_field("balances", account.all_balances(), |json, (asset, balance)| {
+        let name = views.market.asset(asset).map_or("", |name| name.as_str());
+        json.text_field("asset", name);
+        json.decimal_field("free", balance.free);
+        json.decimal_field("locked", balance.locked);
     });
     json.array_field("positions", |json| write_positions(json, views, account));
 }

@@ -159,46 +159,42 @@ fn write_state(state: &ClusterState, json: &mut Json) {
         json.text_field("nextStep", &step);
     }
     json.array_field("problems", |json| state.problems().for_each(|it| json.text(&it)));
-    json.array_field("members", |json| {
-        for member in &state.members {
-            json.object(|json| {
-                json.number_field("node", member.node);
-                json.flag_field("isVoter", member.has_vote);
-                json.text_field("link", if member.is_linked { "up" } else { "down" });
-                if member.is_linked && member.node != state.node {
-                    json.flag_field("isEncrypted", member.is_encrypted);
-                }
-                number_or_null(json, "matched", member.matched);
-                if let Some(rejection) = member.rejection {
-                    json.text_field("refusal", rejection);
-                }
-                if let Some(health) = &member.health {
-                    json.object_field("lastFrame", |json| {
-                        json.number_field("term", health.log_end.0);
-                        json.number_field("index", health.log_end.1);
-                    });
-                    if let Some(fault) = health.disk_fault {
-                        json.text_field("disk", fault);
-                    }
-                    if health.missing_sources > 0 {
-                        json.number_field("missingSources", health.missing_sources);
-                    }
-                    if let Some(sequence) = health.halted_at {
-                        json.number_field("haltedAt", sequence);
-                    }
-                }
-                if let Some(report) = &member.report {
-                    json.raw_field("clockApartMs", &tenths(report.clock_apart_us));
-                    json.text_field("version", &report.version);
-                    json.text_field("venueHash", &format!("{:016x}", report.venue));
-                    if let Some((sequence, is_equal)) = report.state {
-                        json.object_field("stateHash", |json| {
-                            json.number_field("sequence", sequence);
-                            json.flag_field("isEqual", is_equal);
-                        });
-                    }
-                }
+    json.objects_field("members", &state.members, |json, member| {
+        json.number_field("node", member.node);
+        json.flag_field("isVoter", member.has_vote);
+        json.text_field("link", if member.is_linked { "up" } else { "down" });
+        if member.is_linked && member.node != state.node {
+            json.flag_field("isEncrypted", member.is_encrypted);
+        }
+        number_or_null(json, "matched", member.matched);
+        if let Some(rejection) = member.rejection {
+            json.text_field("refusal", rejection);
+        }
+        if let Some(health) = &member.health {
+            json.object_field("lastFrame", |json| {
+                json.number_field("term", health.log_end.0);
+                json.number_field("index", health.log_end.1);
             });
+            if let Some(fault) = health.disk_fault {
+                json.text_field("disk", fault);
+            }
+            if health.missing_sources > 0 {
+                json.number_field("missingSources", health.missing_sources);
+            }
+            if let Some(sequence) = health.halted_at {
+                json.number_field("haltedAt", sequence);
+            }
+        }
+        if let Some(report) = &member.report {
+            json.raw_field("clockApartMs", &tenths(report.clock_apart_us));
+            json.text_field("version", &report.version);
+            json.text_field("venueHash", &format!("{:016x}", report.venue));
+            if let Some((sequence, is_equal)) = report.state {
+                json.object_field("stateHash", |json| {
+                    json.number_field("sequence", sequence);
+                    json.flag_field("isEqual", is_equal);
+                });
+            }
         }
     });
 }

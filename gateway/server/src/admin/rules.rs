@@ -221,14 +221,10 @@ impl Admin<'_> {
 
 /// A weekly calendar in UTC has only `entries`.
 fn write_calendar(json: &mut Json, calendar: &TradingCalendar) {
-    json.array_field("entries", |json| {
-        for entry in calendar.used_entries() {
-            json.object(|json| {
-                json.text_field("days", &days_text(entry.weekdays));
-                json.text_field("time", &time_text(entry.second));
-                json.text_field("status", entry.status.as_str());
-            });
-        }
+    json.objects_field("entries", calendar.used_entries(), |json, entry| {
+        json.text_field("days", &days_text(entry.weekdays));
+        json.text_field("time", &time_text(entry.second));
+        json.text_field("status", entry.status.as_str());
     });
     if !calendar.zone.is_empty() {
         json.text_field("timeZone", calendar.zone.as_str());
@@ -242,13 +238,10 @@ fn write_calendar(json: &mut Json, calendar: &TradingCalendar) {
             json.text(&day_text(holiday.day.into()));
         }
     });
-    json.array_field("earlyCloses", |json| {
-        for close in closures.iter().filter(|closure| closure.second != 0) {
-            json.object(|json| {
-                json.text_field("date", &day_text(close.day.into()));
-                json.text_field("time", &time_text(close.second));
-            });
-        }
+    let early_closes = closures.iter().filter(|closure| closure.second != 0);
+    json.objects_field("earlyCloses", early_closes, |json, close| {
+        json.text_field("date", &day_text(close.day.into()));
+        json.text_field("time", &time_text(close.second));
     });
 }
 

@@ -72,11 +72,7 @@ const fn any(limit: usize) -> Page {
 }
 
 fn rows<'a>(format: Format, trades: impl IntoIterator<Item = &'a TradeRow>) -> String {
-    Json::list(format.unit, |json| {
-        for trade in trades {
-            json.object(|json| row(json, trade, format));
-        }
-    })
+    Json::objects(format.unit, trades, |json, trade| row(json, trade, format))
 }
 
 fn row(json: &mut Json, trade: &TradeRow, format: Format) {
@@ -138,11 +134,7 @@ fn aggregate_rows<'a>(
     format: Format,
     trades: impl IntoIterator<Item = &'a AggregateTrade>,
 ) -> String {
-    Json::list(format.unit, |json| {
-        for trade in trades {
-            json.object(|json| aggregate_row(json, trade, format));
-        }
-    })
+    Json::objects(format.unit, trades, |json, trade| aggregate_row(json, trade, format))
 }
 
 fn aggregate_row(json: &mut Json, trade: &AggregateTrade, format: Format) {

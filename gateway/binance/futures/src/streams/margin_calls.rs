@@ -90,18 +90,14 @@ fn write(
     views: &Views,
 ) {
     cross_wallet.into_iter().for_each(|it| json.decimal_field("cw", it));
-    json.array_field("p", |json| {
-        for it in positions {
-            json.object(|json| {
-                json.text_field("s", symbol(&views.market, it.instrument));
-                json.text_field("ps", it.side.as_str());
-                json.decimal_field("pa", it.position.quantity);
-                json.text_field("mt", it.margin_type.as_str());
-                json.decimal_field("iw", it.position.wallet);
-                json.decimal_field("mp", it.mark);
-                json.decimal_field("up", it.unrealised);
-                json.decimal_field("mm", it.maintenance_margin);
-            });
-        }
+    json.objects_field("p", positions, |json, it| {
+        json.text_field("s", symbol(&views.market, it.instrument));
+        json.text_field("ps", it.side.as_str());
+        json.decimal_field("pa", it.position.quantity);
+        json.text_field("mt", it.margin_type.as_str());
+        json.decimal_field("iw", it.position.wallet);
+        json.decimal_field("mp", it.mark);
+        json.decimal_field("up", it.unrealised);
+        json.decimal_field("mm", it.maintenance_margin);
     });
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use accounts::{Fill, Order, OrderList};
 use accounts::{Owner, Page};
 use gateway_core::error::ApiError;
-use gateway_core::json::{Json, TimeUnit};
+use gateway_core::json::Json;
 use gateway_core::state::Views;
 use protocol::command::AccountName;
 use protocol::instrument::{AssetName, Symbol};
@@ -59,18 +59,6 @@ fn owner(views: &Views, call: &Call<'_>) -> Result<Owner, ApiError> {
     let instrument = instrument(&views.market, call.params)?;
     let name = views.accounts.account(account).ok_or_else(ApiError::key)?.name;
     Ok(Owner { account, name, instrument: instrument.id, symbol: instrument.definition.symbol })
-}
-
-fn list<'a, T: 'a>(
-    unit: TimeUnit,
-    items: impl IntoIterator<Item = &'a T>,
-    write: impl Fn(&mut Json, &T),
-) -> String {
-    Json::list(unit, |json| {
-        for item in items {
-            json.object(|json| write(json, item));
-        }
-    })
 }
 
 /// `GET /api/v3/order`. A lookup by client order id works only while the order is in the views.
@@ -139,14 +127,15 @@ pub(super) fn all_orders(views: &Views, call: &Call<'_>) -> HistoryResult {
         executions::order(json, symbol.as_str(), order);
     };
     if is_complete || !call.shared.has_history() {
-        return Ok(HistoryResponse::Complete(list(unit, kept.iter().map(Cow::as_ref), write)));
+        let orders = kept.iter().map(Cow::as_ref);
+        return Ok(HistoryResponse::Complete(Json::objects(unit, orders, write)));
     }
     let kept: Vec<Order> = kept.into_iter().map(Cow::into_owned).collect();
     let moment = point_after(views, evicted.closed);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.orders(&owner, &page)?;
-        Ok(list(unit, &merge(&page, older, kept, |order| order.id), write))
+        Ok(Json::objects(unit, &merge(&page, older, kept, |order| order.id), write))
     })))
 }
 
@@ -182,7 +171,7 @@ pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
         executions::order_list(json, symbol.as_str(), list);
     };
     if is_complete || !call.shared.has_history() {
-        return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
+        return Ok(HistoryResponse::Complete(Json::objects(unit, &kept, write)));
     }
     // A list that has changed since it was stored may no longer be in the time span.
     let known: BTreeSet<OrderListId> = account.lists.iter().map(|it| it.id).collect();
@@ -192,7 +181,7 @@ pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
         store.wait_for(moment)?;
         let mut older = store.order_lists(of, &page)?;
         older.retain(|(list, _)| !known.contains(&list.id));
-        Ok(list(unit, &merge(&page, older, kept, |(list, _)| list.id), write))
+        Ok(Json::objects(unit, &merge(&page, older, kept, |(list, _)| list.id), write))
     })))
 }
 
@@ -227,7 +216,7 @@ pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let unit = call.unit;
     let write = fill_writer(views, &owner);
     if is_complete || !call.shared.has_history() {
-        return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
+        return Ok(HistoryResponse::Complete(Json::objects(unit, &kept, write)));
     }
     let order = order.map_or(0, |order| order.0);
     let moment = point_after(views, evicted);
@@ -240,7 +229,7 @@ pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
         fills.extend(kept.into_iter().filter(|it| !known.contains(&(it.trade, it.order))));
         fills.sort_by_key(|fill| fill.trade);
         let fills = bounded(fills.into_iter(), page.is_from_start, page.limit);
-        Ok(list(unit, &fills, write))
+        Ok(Json::objects(unit, &fills, write))
     })))
 }
 

@@ -54,14 +54,11 @@ pub(super) fn wallet_balances(views: &Views, call: &Call<'_>) -> Result<String, 
     };
     let spot = views.market.assets().map(|(asset, name)| value_of(asset, name.as_str())).sum();
     let futures = views.market.wallets().map(|(asset, name)| value_of(asset, name)).sum();
-    Ok(Json::list(call.unit, |json| {
-        for (name, total) in [("Spot", spot), ("USDⓈ-M Futures", futures)] {
-            json.object(|json| {
-                json.flag_field("activate", true);
-                json.text_field("balance", &text(total));
-                json.text_field("walletName", name);
-            });
-        }
+    let wallets = [("Spot", spot), ("USDⓈ-M Futures", futures)];
+    Ok(Json::objects(call.unit, wallets, |json, (name, total)| {
+        json.flag_field("activate", true);
+        json.text_field("balance", &text(total));
+        json.text_field("walletName", name);
     }))
 }
 

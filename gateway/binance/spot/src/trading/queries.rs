@@ -31,14 +31,6 @@ pub(crate) const fn stamp_of(value: u64) -> Stamp {
     }
 }
 
-fn list<T>(call: &Call<'_>, items: Vec<T>, mut write: impl FnMut(&mut Json, T)) -> String {
-    Json::list(call.unit, |json| {
-        for item in items {
-            json.object(|json| write(json, item));
-        }
-    })
-}
-
 fn write_order(views: &Views, json: &mut Json, order: &Order) {
     let instrument = views.market.instrument(order.instrument);
     executions::order(json, instrument.map_or("", |it| it.definition.symbol.as_str()), order);
@@ -55,7 +47,7 @@ pub(super) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
         false => views.accounts.account(account).map_or(Vec::new(), |account| account.open()),
     };
     let orders: Vec<&Order> = open.into_iter().filter_map(|id| views.accounts.order(id)).collect();
-    Ok(list(call, orders, |json, order| write_order(views, json, order)))
+    Ok(Json::objects(call.unit, orders, |json, order| write_order(views, json, order)))
 }
 
 fn activity(
@@ -88,8 +80,8 @@ fn write_list(views: &Views, json: &mut Json, list: &OrderList) {
 /// `GET /api/v3/openOrderList`
 pub(super) fn open_order_lists(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
-    let open = account.lists.iter().filter(|it| !it.is_done).collect();
-    Ok(list(call, open, |json, it| write_list(views, json, it)))
+    let open = account.lists.iter().filter(|it| !it.is_done);
+    Ok(Json::objects(call.unit, open, |json, it| write_list(views, json, it)))
 }
 
 /// `GET /api/v3/myPreventedMatches`
@@ -115,7 +107,7 @@ pub(super) fn prevented_matches(views: &Views, call: &Call<'_>) -> QueryResult {
             && from.is_none_or(|from| event.prevented_match >= from)
     });
     let symbol = instrument.definition.symbol;
-    Ok(list(call, found.take(limit).collect(), |json, it| {
+    Ok(Json::objects(call.unit, found.take(limit), |json, it| {
         let event = &it.event;
         json.text_field("symbol", symbol.as_str());
         json.number_field("preventedMatchId", event.prevented_match.0);
@@ -149,7 +141,7 @@ pub(super) fn amendments(views: &Views, call: &Call<'_>) -> QueryResult {
         Some(it.event.order) == order && from.is_none_or(|from| it.event.execution >= from)
     });
     let symbol = instrument.definition.symbol;
-    Ok(list(call, found.take(limit).collect(), |json, it| {
+    Ok(Json::objects(call.unit, found.take(limit), |json, it| {
         json.text_field("symbol", symbol.as_str());
         json.number_field("orderId", it.event.order.0);
         json.number_field("executionId", it.event.execution.0);

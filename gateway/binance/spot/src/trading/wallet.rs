@@ -119,13 +119,9 @@ fn delist_schedule(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
             schedule.entry(at).or_default().push(instrument.symbol());
         }
     }
-    Ok(Json::list(call.unit, |json| {
-        for (at, symbols) in &schedule {
-            json.object(|json| {
-                json.time_field("delistTime", *at);
-                json.array_field("symbols", |json| symbols.iter().for_each(|it| json.text(it)));
-            });
-        }
+    Ok(Json::objects(call.unit, &schedule, |json, (at, symbols)| {
+        json.time_field("delistTime", *at);
+        json.array_field("symbols", |json| symbols.iter().for_each(|it| json.text(it)));
     }))
 }
 
