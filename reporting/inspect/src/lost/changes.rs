@@ -6,9 +6,8 @@ use engine::Engine;
 use protocol::command::OrderRequest;
 use protocol::event::{OrderClosed, OrderFilled};
 use protocol::futures::{AlgoAccepted, AlgoChanged, AlgoStatus, PositionCause, PositionChanged};
-use protocol::{
-    AccountId, AlgoId, AssetId, Event, InstrumentId, OrderId, Price, Quantity, QuantityUnit, Stamp,
-};
+use protocol::names::Names;
+use protocol::{AccountId, AlgoId, Event, OrderId, Price, Quantity, QuantityUnit, Stamp};
 use serde_json::{Value, json};
 use story::Story;
 
@@ -27,9 +26,7 @@ pub(super) struct LostChanges {
     pub(super) exchange: Vec<Value>,
     /// Prices and trades from another market. They are only counted, because the source sends new ones.
     pub(super) market_updates: u64,
-    account_names: BTreeMap<AccountId, String>,
-    symbols: BTreeMap<InstrumentId, String>,
-    assets: BTreeMap<AssetId, String>,
+    names: Names,
     story: Story,
     /// The time of the current command.
     time: Stamp,
@@ -43,25 +40,15 @@ impl LostChanges {
         let mut events = Vec::new();
         engine.describe(&mut events);
         for event in &events {
-            self.learn_name(event);
+            self.names.learn(event);
             self.story.line(event);
-        }
-    }
-
-    fn learn_name(&mut self, event: &Event) {
-        if let Event::AccountDefined(defined) = event {
-            self.account_names.insert(defined.account, defined.name.to_string());
-        } else if let Event::InstrumentDefined(defined) = event {
-            self.symbols.insert(defined.instrument, defined.definition.symbol.to_string());
-        } else if let Event::AssetDefined(defined) = event {
-            self.assets.insert(defined.asset, defined.name.to_string());
         }
     }
 
     /// The match has no catch-all arm, so that a new kind of event cannot be forgotten.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn add(&mut self, event: &Event) {
-        self.learn_name(event);
+        self.names.learn(event);
         match event {
             Event::CommandBegan(began) => self.time = began.stamp,
             Event::OrderAccepted(accepted) => self.add_order(accepted.order, &accepted.request),
@@ -83,15 +70,15 @@ impl LostChanges {
                 let entry = json!({
                     "id": transfer.transfer.as_str(),
                     "direction": transfer.direction.as_str(),
-                    "asset": self.assets.get(&transfer.asset),
+                    "asset": self.names.asset(transfer.asset),
                     "amount": transfer.amount.to_string(),
                 });
                 self.push(transfer.account, "transfers", entry);
             }
             Event::FundsMoved(moved) => {
                 let entry = json!({
-                    "from": self.assets.get(&moved.from),
-                    "to": self.assets.get(&moved.to),
+                    "from": self.names.asset(moved.from),
+                    "to": self.names.asset(moved.to),
                     "amount": moved.amount.to_string(),
                 });
                 self.push(moved.account, "transfers", entry);
@@ -191,7 +178,7 @@ impl LostChanges {
         let entry = json!({
             "orderId": order.0,
             "clientOrderId": request.client_order_id.as_str(),
-            "symbol": self.symbols.get(&request.instrument),
+            "symbol": self.names.symbol(request.instrument),
             "side": request.side.as_str(),
             "type": request.kind.as_str(),
             "price": request.price.to_string(),
@@ -207,7 +194,7 @@ impl LostChanges {
         let entry = json!({
             "algoId": accepted.algo.0,
             "clientAlgoId": request.client_algo_id.as_str(),
-            "symbol": self.symbols.get(&request.instrument),
+            "symbol": self.names.symbol(request.instrument),
             "side": request.side.as_str(),
             "type": request.kind.as_str(),
             "triggerPrice": request.trigger_price.to_string(),
@@ -224,7 +211,7 @@ impl LostChanges {
         } else if matches!(changed.status, AlgoStatus::Canceled | AlgoStatus::Expired) {
             let entry = json!({
                 "algoId": changed.algo.0,
-                "symbol": self.symbols.get(&changed.instrument),
+                "symbol": self.names.symbol(changed.instrument),
                 "status": changed.status.as_str(),
             });
             self.push(changed.account, "cancels", entry);
@@ -240,7 +227,7 @@ impl LostChanges {
         let entry = json!({
             "tradeId": fill.trade.0,
             "orderId": fill.order.0,
-            "symbol": self.symbols.get(&fill.instrument),
+            "symbol": self.names.symbol(fill.instrument),
             "side": fill.side.as_str(),
             "price": fill.price.to_string(),
             "quantity": fill.quantity.to_string(),
@@ -254,7 +241,7 @@ impl LostChanges {
         }
         let entry = json!({
             "orderId": closed.order.0,
-            "symbol": self.symbols.get(&closed.instrument),
+            "symbol": self.names.symbol(closed.instrument),
             "status": closed.status.as_str(),
         });
         self.push(closed.account, "cancels", entry);
@@ -281,7 +268,7 @@ impl LostChanges {
         }
         let entry = json!({
             "cause": changed.cause.as_str(),
-            "symbol": self.symbols.get(&changed.instrument),
+            "symbol": self.names.symbol(changed.instrument),
             "amount": (changed.realised + changed.payment).to_string(),
             "text": self.story.line(event),
         });
@@ -310,7 +297,7 @@ impl LostChanges {
     }
 
     fn list(&mut self, account: AccountId, list: &'static str) -> &mut Vec<Value> {
-        let name = self.account_names.get(&account).cloned();
+        let name = self.names.account(account).map(str::to_owned);
         let name = name.unwrap_or_else(|| format!("#{}", account.0));
         let empty_lists = || LISTS.into_iter().map(|list| (list, Vec::new())).collect();
         self.accounts.entry(name).or_insert_with(empty_lists).entry(list).or_default()
