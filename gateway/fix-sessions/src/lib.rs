@@ -33,7 +33,7 @@ pub use message::{CompIds, Outgoing, StoredMessage};
 pub use orders::Orders;
 pub use parameters::Parameters;
 pub use rejection::Rejection;
-pub use reports::{ReportedOrders, Reporter};
+pub use reports::{ReportedOrders, Reporter, ord_status, time_in_force};
 pub use request::{
     Decimal, Modification, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestIds,
     RequestKind,

@@ -335,7 +335,7 @@ fn average_price(order: &Order) -> Price {
 }
 
 /// OrdStatus (39). For a new or closed order it is also the ExecType.
-pub(crate) const fn ord_status(status: OrderStatus) -> u8 {
+pub const fn ord_status(status: OrderStatus) -> u8 {
     match status {
         OrderStatus::New => b'0',
         OrderStatus::PartiallyFilled => b'1',
@@ -365,7 +365,8 @@ pub(crate) const fn ord_type(kind: OrderKind) -> u8 {
     }
 }
 
-const fn time_in_force(time_in_force: TimeInForce) -> u8 {
+/// TimeInForce (59).
+pub const fn time_in_force(time_in_force: TimeInForce) -> u8 {
     match time_in_force {
         TimeInForce::Gtc => b'1',
         TimeInForce::Ioc => b'3',

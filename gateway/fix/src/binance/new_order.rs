@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use binance_api::params::Params;
 use fix::{Field, RejectReason, tag};
+use fix_sessions::time_in_force;
 use protocol::{OrderKind, PegPrice, Side, StpMode, TimeInForce};
 
 use super::reject::Reject;
@@ -173,14 +174,6 @@ pub(super) fn tag_of_parameter(name: &str) -> Option<u32> {
     ];
     let name = name.to_ascii_lowercase();
     TAGS.iter().find(|it| name.ends_with(it.0)).map(|it| it.1)
-}
-
-pub(super) const fn time_in_force(value: TimeInForce) -> u8 {
-    match value {
-        TimeInForce::Gtc => b'1',
-        TimeInForce::Ioc => b'3',
-        TimeInForce::Fok => b'4',
-    }
 }
 
 pub(super) const fn stp_mode(value: StpMode) -> u8 {

@@ -4,11 +4,12 @@ use accounts::{Accounts, Leg, Order, OrderList};
 use binance_spot::reports::{Execution, ListStatus, effective_mode, expiry_reason, prevented_part};
 use fix::time::Precision::Microseconds;
 use fix::{Fields, tag};
+use fix_sessions::{ord_status, time_in_force};
 use gateway_core::facts::FillFacts;
 use protocol::event::MatchPrevented;
-use protocol::{OrderKind, OrderStatus, Quantity, Side, Stamp};
+use protocol::{OrderKind, Quantity, Side, Stamp};
 
-use super::new_order::{peg_price, stp_mode, time_in_force};
+use super::new_order::{peg_price, stp_mode};
 use super::order_list::{instructions, other_of_pair};
 
 /// The values of ExpiryReason from 1 on, by their names in REST.
@@ -222,18 +223,6 @@ pub(super) fn exec_type(kind: &str) -> u8 {
         "REJECTED" => b'8',
         "TRADE" => b'F',
         _ => b'C',
-    }
-}
-
-pub(super) const fn ord_status(status: OrderStatus) -> u8 {
-    match status {
-        OrderStatus::New => b'0',
-        OrderStatus::PartiallyFilled => b'1',
-        OrderStatus::Filled => b'2',
-        OrderStatus::Canceled => b'4',
-        OrderStatus::Rejected => b'8',
-        OrderStatus::PendingNew => b'A',
-        OrderStatus::Expired | OrderStatus::ExpiredInMatch => b'C',
     }
 }
 

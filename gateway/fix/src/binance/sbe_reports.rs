@@ -2,6 +2,7 @@
 
 use accounts::Order;
 use binance_spot::reports::{Execution, effective_mode, prevented_part};
+use fix_sessions::ord_status;
 use gateway_core::facts::FillFacts;
 use protocol::{OrderKind, Stamp};
 use sbe::template::fix as template;
@@ -9,8 +10,7 @@ use sbe::{BlockWriter, EXPONENT, Scale, Writer, frame};
 
 use super::new_order::{peg_price, stp_mode};
 use super::reports::{
-    exec_type, expiry_code, leaves_quantity, ord_status, ord_type, shown_time_in_force, side,
-    trigger_direction,
+    exec_type, expiry_code, leaves_quantity, ord_type, shown_time_in_force, side, trigger_direction,
 };
 
 /// The null of an enum of characters.

@@ -6,6 +6,7 @@
 use std::sync::LazyLock;
 
 use binance_spot::order_fields::{CancelFields, Field, NewOrderFields, TypedFields, valid};
+use fix_sessions::time_in_force;
 use protocol::command::ClientOrderId;
 use protocol::{OrderKind, Price, Quantity, Side, Stamp, StpMode, TimeInForce};
 use sbe::frame::{HEADER_BYTES, SOFH_BYTES};
@@ -13,7 +14,7 @@ use sbe::template::fix as template;
 use sbe::{Block, EXPONENT, FIX, FixedField, SchemaId, take_text8};
 
 use super::layout::is_id;
-use super::new_order::{stp_mode, time_in_force};
+use super::new_order::stp_mode;
 
 /// Later times, after the year 2255, are left to the conversion.
 const SENDING_TIME_US_MAX: i64 = 1 << 53;

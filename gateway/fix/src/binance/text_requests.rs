@@ -6,9 +6,10 @@ use binance_spot::order_fields::{
     CancelFields, Field, NewOrderFields, TypedFields, parse_amount, valid,
 };
 use fix::{parse_number, tag};
+use fix_sessions::time_in_force;
 use protocol::{OrderKind, Price, Quantity, Side, StpMode, TimeInForce};
 
-use super::new_order::{stp_mode, time_in_force};
+use super::new_order::stp_mode;
 use super::requests::RequestKind;
 use super::sbe_requests::{id, with_code};
 
