@@ -18,9 +18,9 @@ use marketdata::names::Pair;
 use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
-use node::{ClusterConfig, NodeFile, NodeOptions, Threads, WaitStrategy};
+use node::{ClusterConfig, NodeFile, NodeOptions, Threads};
 use random_market::Shape;
-use replication::{Clock, Durability, SystemClock};
+use replication::{Clock, SystemClock};
 use simulation::{Lockstep, Planner, ResponseWriter, Simulation, Summary, run};
 
 use crate::arguments;
@@ -188,11 +188,7 @@ pub(crate) fn load_with_names(
 pub(crate) fn node_options(local: &Local) -> Result<NodeOptions> {
     Ok(NodeOptions {
         data: local.data_directory.clone(),
-        durability: match local.durability {
-            config::Durability::Memory => Durability::Memory,
-            config::Durability::Async => Durability::Async,
-            config::Durability::Sync => Durability::Sync,
-        },
+        durability: local.durability,
         async_interval: local.async_interval,
         segment_bytes: local.segment_bytes,
         frame_bytes_max: usize::try_from(local.frame_bytes_max)?,
@@ -235,11 +231,7 @@ pub(crate) fn threads(local: &Local) -> Threads {
             Fused::Always => true,
             Fused::Never => false,
         },
-        waiting: match local.waiting {
-            config::Waiting::Spin => WaitStrategy::Spin,
-            config::Waiting::Yield => WaitStrategy::Yield,
-            config::Waiting::Park => WaitStrategy::Park,
-        },
+        waiting: local.waiting,
         cores: if local.chooses_core { chosen_core(local) } else { local.cores.clone() },
         strict_pinning: local.strict_pinning,
         on_published: None,

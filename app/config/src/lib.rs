@@ -38,7 +38,7 @@ mod tests;
 pub use admin_changes::START_SLOT;
 pub use changes::Changes;
 pub use key::{Material, SECRET_LENGTH_MAX, generated_secret};
-pub use local::{Durability, Fused, Local, LogFormat, SETTINGS, Waiting};
+pub use local::{Durability, Fused, Local, LogFormat, SETTINGS};
 pub use mirror::Mirror;
 pub use plan::{Plan, PlanError, plan, plan_with_demo};
 pub use reader::Names;

@@ -12,6 +12,6 @@ pub(crate) use setting::IDEMPOTENCY_WINDOW;
 pub use setting::Setting;
 pub use types::{
     ClusterSettings, DemoExtras, Durability, FanoutSettings, FeedSettings, Fused, Local, LogFormat,
-    ReportSettings, TlsSettings, Waiting,
+    ReportSettings, TlsSettings,
 };
 pub use values::listen as listen_address;

@@ -31,7 +31,7 @@ impl Layers {
             segment_bytes: 0,
             snapshot_interval: Duration::ZERO,
             cores: Vec::new(),
-            waiting: Waiting::Park,
+            waiting: node::WaitStrategy::Park,
             fused: Fused::Auto,
             strict_pinning: false,
             chooses_core: false,

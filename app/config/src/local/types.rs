@@ -4,30 +4,14 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use node::WaitStrategy;
+pub use replication::Durability;
+
 /// The values of the setting `log.format`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LogFormat {
     Text,
     Json,
-}
-
-/// How durable a frame is before it counts as committed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Durability {
-    /// Survives the process, not the machine.
-    Memory,
-    /// Synced in the background: a power cut loses at most `async_interval_ms`, never a hole.
-    Async,
-    /// Synced before any response.
-    Sync,
-}
-
-/// What a stage does while it has nothing to do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Waiting {
-    Spin,
-    Yield,
-    Park,
 }
 
 /// Whether sequencer, replication and engine share one thread.
@@ -61,7 +45,7 @@ pub struct Local {
     pub snapshot_interval: Duration,
     /// Core numbers, as the operating system counts them. Empty means any core.
     pub cores: Vec<usize>,
-    pub waiting: Waiting,
+    pub waiting: WaitStrategy,
     pub fused: Fused,
     /// Failing to pin a thread stops the start instead of giving a warning.
     pub strict_pinning: bool,

@@ -2,7 +2,7 @@
 
 use crate::local::setting::Value::{AutoOr, Flag, Text};
 use crate::local::setting::{Setting, choice};
-use crate::local::types::{Fused, Waiting};
+use crate::local::types::Fused;
 use crate::local::values::{cores, default_order_threads, default_writers};
 
 pub(super) const SETTINGS: &[Setting] = &[
@@ -27,9 +27,9 @@ pub(super) const SETTINGS: &[Setting] = &[
         about: "How an idle thread waits. `spin` has the lowest latency and uses a full core; \
                 `park` spins briefly, then sleeps.",
         value: choice!(waiting {
-            "spin" => Waiting::Spin,
-            "yield" => Waiting::Yield,
-            "park" => Waiting::Park,
+            "spin" => node::WaitStrategy::Spin,
+            "yield" => node::WaitStrategy::Yield,
+            "park" => node::WaitStrategy::Park,
         }),
     },
     Setting {
