@@ -84,7 +84,31 @@ pub enum RecordingLine<'a> {
     },
 }
 
+/// A line as it is stored.
+pub(super) struct EncodedLine {
+    pub(super) bytes: Vec<u8>,
+    /// The connection that it opens or closes.
+    connection: Option<u32>,
+    opens: bool,
+}
+
+/// Room for the time and the fields before a message.
+const PREFIX_BYTES: usize = 40;
+
 impl RecordingLine<'_> {
+    pub(super) fn encode(&self, receive_ns: u64) -> EncodedLine {
+        let text_bytes = if let RecordingLine::Text { text, .. } = self { text.len() } else { 0 };
+        let mut bytes = Vec::with_capacity(PREFIX_BYTES + text_bytes);
+        self.write(receive_ns, &mut bytes);
+        let connection = match *self {
+            RecordingLine::Open { connection, .. } | RecordingLine::Close { connection, .. } => {
+                Some(connection)
+            }
+            _ => None,
+        };
+        EncodedLine { bytes, connection, opens: matches!(self, RecordingLine::Open { .. }) }
+    }
+
     /// Appends the line, with its line ending.
     pub fn write(&self, receive_ns: u64, out: &mut Vec<u8>) {
         let _ = write!(out, "{receive_ns} ");
@@ -146,7 +170,6 @@ pub struct Recorder {
     files: Vec<(PathBuf, u64)>,
     number: u64,
     encoder: GzEncoder<CountingFile>,
-    line: Vec<u8>,
     /// The last `#open` line of each connection that is open, for the next file.
     open: Vec<(u32, Vec<u8>)>,
 }
@@ -179,8 +202,7 @@ impl Recorder {
         let encoder = begin(&path)?;
         let mut files: Vec<_> = files.drain(..).map(|(_, path, bytes)| (path, bytes)).collect();
         files.push((path, 0));
-        let (line, open) = (Vec::new(), Vec::new());
-        Ok(Recorder { options, out: out.to_owned(), files, number, encoder, line, open })
+        Ok(Recorder { options, out: out.to_owned(), files, number, encoder, open: Vec::new() })
     }
 
     /// The file that is open.
@@ -189,9 +211,11 @@ impl Recorder {
     }
 
     pub fn write(&mut self, receive_ns: u64, line: &RecordingLine<'_>) -> io::Result<()> {
-        self.line.clear();
-        line.write(receive_ns, &mut self.line);
-        self.encoder.write_all(&self.line)?;
+        self.write_encoded(line.encode(receive_ns))
+    }
+
+    pub(super) fn write_encoded(&mut self, line: EncodedLine) -> io::Result<()> {
+        self.encoder.write_all(&line.bytes)?;
         self.remember(line);
         match self.encoder.get_ref().bytes >= self.options.file_bytes_max {
             true => self.rotate(),
@@ -211,15 +235,11 @@ impl Recorder {
         self.encoder.get_mut().flush()
     }
 
-    fn remember(&mut self, line: &RecordingLine<'_>) {
-        let (RecordingLine::Open { connection, .. } | RecordingLine::Close { connection, .. }) =
-            *line
-        else {
-            return;
-        };
-        self.open.retain(|&(it, _)| it != connection);
-        if matches!(line, RecordingLine::Open { .. }) {
-            self.open.push((connection, self.line.clone()));
+    fn remember(&mut self, line: EncodedLine) {
+        let Some(connection) = line.connection else { return };
+        self.open.retain(|&(open, _)| open != connection);
+        if line.opens {
+            self.open.push((connection, line.bytes));
         }
     }
 

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use super::record::{RecordOptions, Recorder, RecordingLine};
+use super::record::{EncodedLine, RecordOptions, Recorder, RecordingLine};
 
 /// Limits of the queue to the recorder, in lines and in bytes.
 const QUEUE_LINES_MAX: usize = 65_536;
@@ -18,43 +18,12 @@ const FLUSH_EVERY: Duration = Duration::from_secs(1);
 
 /// A recording in progress.
 pub struct BackgroundRecorder {
-    lines: Option<SyncSender<QueuedLine>>,
+    lines: Option<SyncSender<EncodedLine>>,
     queued_bytes: Arc<AtomicU64>,
     thread: Option<JoinHandle<io::Result<()>>>,
     /// The number of lines dropped since the last one that was queued.
     lost_now: u64,
     lost_ever: u64,
-}
-
-/// A line in the queue to the recorder.
-struct QueuedLine {
-    receive_ns: u64,
-    line: OwnedLine,
-}
-
-enum OwnedLine {
-    Text {
-        connection: u32,
-        text: Vec<u8>,
-    },
-    Open {
-        connection: u32,
-        words: [String; 4],
-    },
-    Close {
-        connection: u32,
-        reason: String,
-    },
-    Response {
-        connection: u32,
-        status: u16,
-        retry_after_s: Option<u64>,
-        url: String,
-        body: Vec<u8>,
-    },
-    Lost {
-        count: u64,
-    },
 }
 
 impl BackgroundRecorder {
@@ -74,10 +43,12 @@ impl BackgroundRecorder {
     ///
     /// Errors: the recorder has failed, and nothing more is written.
     pub fn write(&mut self, receive_ns: u64, line: &RecordingLine<'_>) -> io::Result<()> {
-        if self.lost_now > 0 && self.send(receive_ns, OwnedLine::Lost { count: self.lost_now })? {
+        if self.lost_now > 0
+            && self.send(receive_ns, &RecordingLine::Lost { count: self.lost_now })?
+        {
             self.lost_now = 0;
         }
-        if self.lost_now > 0 || !self.send(receive_ns, OwnedLine::of(line))? {
+        if self.lost_now > 0 || !self.send(receive_ns, line)? {
             self.lost_now = self.lost_now.saturating_add(1);
             self.lost_ever = self.lost_ever.saturating_add(1);
         }
@@ -93,22 +64,23 @@ impl BackgroundRecorder {
     pub fn finish(mut self) -> io::Result<()> {
         if self.lost_now > 0 {
             let count = self.lost_now;
-            let lost =
-                QueuedLine { receive_ns: super::clock::now_ns(), line: OwnedLine::Lost { count } };
+            let lost = RecordingLine::Lost { count }.encode(super::clock::now_ns());
+            self.queued_bytes.fetch_add(lost.bytes.len() as u64, Ordering::Relaxed);
             // Blocking is acceptable at shutdown.
             let _ = self.lines.as_ref().map(|lines| lines.send(lost));
         }
         self.join()
     }
 
-    fn send(&mut self, receive_ns: u64, line: OwnedLine) -> io::Result<bool> {
+    fn send(&mut self, receive_ns: u64, line: &RecordingLine<'_>) -> io::Result<bool> {
         let Some(lines) = &self.lines else { return Ok(false) };
-        let bytes = line.bytes();
+        let line = line.encode(receive_ns);
+        let bytes = line.bytes.len() as u64;
         if self.queued_bytes.load(Ordering::Relaxed).saturating_add(bytes) > QUEUE_BYTES_MAX {
             return Ok(false);
         }
         self.queued_bytes.fetch_add(bytes, Ordering::Relaxed);
-        match lines.try_send(QueuedLine { receive_ns, line }) {
+        match lines.try_send(line) {
             Ok(()) => Ok(true),
             Err(TrySendError::Full(_)) => {
                 self.queued_bytes.fetch_sub(bytes, Ordering::Relaxed);
@@ -136,73 +108,19 @@ impl Drop for BackgroundRecorder {
     }
 }
 
-impl OwnedLine {
-    fn of(line: &RecordingLine<'_>) -> OwnedLine {
-        match *line {
-            RecordingLine::Text { connection, text } => {
-                OwnedLine::Text { connection, text: text.to_vec() }
-            }
-            RecordingLine::Open { connection, venue, market, symbols, url } => OwnedLine::Open {
-                connection,
-                words: [venue, market, symbols, url].map(str::to_owned),
-            },
-            RecordingLine::Close { connection, reason } => {
-                OwnedLine::Close { connection, reason: reason.to_owned() }
-            }
-            RecordingLine::Response { connection, status, retry_after_s, url, body } => {
-                let (url, body) = (url.to_owned(), body.to_vec());
-                OwnedLine::Response { connection, status, retry_after_s, url, body }
-            }
-            RecordingLine::Lost { count } => OwnedLine::Lost { count },
-        }
-    }
-
-    fn line(&self) -> RecordingLine<'_> {
-        match self {
-            OwnedLine::Text { connection, text } => {
-                RecordingLine::Text { connection: *connection, text }
-            }
-            OwnedLine::Open { connection, words: [venue, market, symbols, url] } => {
-                RecordingLine::Open { connection: *connection, venue, market, symbols, url }
-            }
-            OwnedLine::Close { connection, reason } => {
-                RecordingLine::Close { connection: *connection, reason }
-            }
-            OwnedLine::Response { connection, status, retry_after_s, url, body } => {
-                RecordingLine::Response {
-                    connection: *connection,
-                    status: *status,
-                    retry_after_s: *retry_after_s,
-                    url,
-                    body,
-                }
-            }
-            OwnedLine::Lost { count } => RecordingLine::Lost { count: *count },
-        }
-    }
-
-    fn bytes(&self) -> u64 {
-        let bytes = match self {
-            OwnedLine::Text { text, .. } => text.len(),
-            OwnedLine::Response { body, .. } => body.len(),
-            OwnedLine::Open { .. } | OwnedLine::Close { .. } | OwnedLine::Lost { .. } => 0,
-        };
-        bytes as u64
-    }
-}
-
 fn write_all(
     mut recorder: Recorder,
-    lines: &Receiver<QueuedLine>,
+    lines: &Receiver<EncodedLine>,
     queued_bytes: &AtomicU64,
 ) -> io::Result<()> {
     let mut flushed = Instant::now();
     let mut is_flushed = true;
     loop {
         match lines.recv_timeout(FLUSH_EVERY) {
-            Ok(QueuedLine { receive_ns, line }) => {
-                recorder.write(receive_ns, &line.line())?;
-                queued_bytes.fetch_sub(line.bytes(), Ordering::Relaxed);
+            Ok(line) => {
+                let bytes = line.bytes.len() as u64;
+                recorder.write_encoded(line)?;
+                queued_bytes.fetch_sub(bytes, Ordering::Relaxed);
                 is_flushed = false;
             }
             Err(RecvTimeoutError::Timeout) => {}
@@ -254,12 +172,10 @@ mod tests {
             tape.write(ns, &RecordingLine::Text { connection: 0, text: b"{}" }).unwrap();
         };
         (1..=5).for_each(&mut write);
-        let first: Vec<u64> = (0..2).map(|_| receiver.recv().unwrap().receive_ns).collect();
-        assert_eq!(first, [1, 2]);
+        let queued = || Vec::from_iter(receiver.try_iter().flat_map(|line| line.bytes));
+        assert_eq!(queued(), b"1 {}\n2 {}\n");
         write(6);
-        let mut then = (0..2).map(|_| receiver.recv().unwrap().line);
-        assert!(matches!(then.next(), Some(OwnedLine::Lost { count: 3 })));
-        assert!(matches!(then.next(), Some(OwnedLine::Text { .. })));
+        assert_eq!(queued(), b"6 #lost 3\n6 {}\n");
         assert_eq!(tape.lost_count(), 3);
     }
 }
