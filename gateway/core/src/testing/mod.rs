@@ -1,8 +1,5 @@
 //! Fakes and fixtures for the tests of the gateway's crates. Production code never uses them.
 
-pub mod feed;
-pub mod market;
-pub mod random_orders;
 pub mod signatures;
 pub mod wire;
 

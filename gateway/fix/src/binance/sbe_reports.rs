@@ -157,7 +157,7 @@ fn list(order: &Order) -> Option<i64> {
 #[cfg(test)]
 mod tests {
     use fix::{Fields, Message};
-    use gateway_core::testing::random_orders::*;
+    use gateway_fixtures::random_orders::*;
     use protocol::random::Random;
     use protocol::{ExecutionId, Text};
     use sbe::{FIX, tag_value};

@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex};
 
 use fix::{Fields, Message, Reject, shown};
-use gateway_core::testing::market::TestMarket;
 use gateway_core::wire::fan_out::WakeList;
+use gateway_fixtures::market::TestMarket;
 use protocol::{MILLISECOND_NS, Side};
 
 use super::{Dialect, MarketData, Sender, Session};

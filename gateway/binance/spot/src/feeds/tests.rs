@@ -7,7 +7,7 @@ use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::ViewCore;
 use gateway_core::state::link::{FeedCallback, FeedLink, FeedPollResult};
-use gateway_core::testing::feed::{defined, message, status};
+use gateway_fixtures::feed::{defined, message, status};
 use protocol::event::BookChanged;
 use protocol::feed::*;
 use protocol::{Amount, FeedEvent, FeedState, LevelQuantity, Price, SCALE, Side, Stamp, UpdateId};

@@ -1,7 +1,7 @@
 use accounts::Balance;
 use gateway_core::facts::BalanceFacts;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::testing::random_orders::*;
+use gateway_fixtures::random_orders::*;
 use protocol::ExecutionId;
 use protocol::random::Random;
 

@@ -1,7 +1,7 @@
 //! Tests of the SBE streams against the JSON streams and the book.
 
-use gateway_core::testing::market::{SYMBOL, TestMarket};
 use gateway_core::testing::wire::frames_of;
+use gateway_fixtures::market::{SYMBOL, TestMarket};
 use serde_json::json;
 
 use super::super::sbe_stream::ENTRIES_MAX;

@@ -5,7 +5,7 @@ use protocol::FeedState;
 use serde_json::json;
 
 use super::*;
-use gateway_core::testing::feed::{defined as source_defined, message, status};
+use gateway_fixtures::feed::{defined as source_defined, message, status};
 
 /// A venue with a feed of two sources of BTCUSDT and one of a symbol that is not ours.
 struct VenueWithFeed {

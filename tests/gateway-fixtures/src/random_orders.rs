@@ -1,12 +1,11 @@
 //! Orders and fills with random values in all fields, for tests of encoders.
 
 use accounts::Order;
+use gateway_core::facts::FillFacts;
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::event::{MatchPrevented, OrderFilled};
 use protocol::random::Random;
 use protocol::*;
-
-use crate::facts::FillFacts;
 
 pub const EXECUTION_TYPES: [&str; 7] =
     ["NEW", "CANCELED", "REPLACED", "REJECTED", "TRADE", "EXPIRED", "TRADE_PREVENTION"];

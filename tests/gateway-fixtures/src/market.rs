@@ -2,6 +2,10 @@
 
 use std::sync::Arc;
 
+use gateway_core::Options;
+use gateway_core::state::ClientApi;
+use gateway_core::state::{Apis, Views, publish_event};
+use gateway_core::testing::{INSTRUMENT, NOW, host};
 use marketdata::Depth;
 use parking_lot::Mutex;
 use protocol::event::{BookChanged, CommandAnswered, CommandBegan, InstrumentDefined, Trade};
@@ -14,11 +18,6 @@ use protocol::{
     MILLISECOND_NS, OrderId, Origin, Price, Quantity, SCALE, Side, Stamp, Text, TradeId, UpdateId,
     notional,
 };
-
-use super::{INSTRUMENT, NOW, host};
-use crate::options::Options;
-use crate::state::ClientApi;
-use crate::state::{Apis, Views, publish_event};
 
 /// The symbol of [`INSTRUMENT`], which has all the events.
 pub const SYMBOL: &str = "BTCUSDT";

@@ -1,9 +1,8 @@
 //! Records of a feed log.
 
+use gateway_core::testing::NOW;
 use protocol::feed::*;
 use protocol::{FeedEvent, FeedState, SCALE, Side, Text};
-
-use super::NOW;
 
 fn text<const N: usize>(text: &str) -> Text<N> {
     Text::new(text).expect("a short text")
