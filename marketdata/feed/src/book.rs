@@ -111,10 +111,6 @@ impl Book {
         self.side(side).ladder.len()
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.bids.ladder.len() + self.asks.ladder.len() == 0
-    }
-
     /// Returns the best bid and ask if the bid is not below the ask.
     pub fn crossed(&self) -> Option<(u64, u64)> {
         let bid = self.bids.ladder.last()?;
@@ -173,11 +169,6 @@ impl Book {
     pub fn take_known_depth(&mut self, other: &Book) {
         (self.bids.known_from, self.asks.known_from) =
             (other.bids.known_from, other.asks.known_from);
-    }
-
-    pub fn clear(&mut self) {
-        self.bids = Levels::default();
-        self.asks = Levels::default();
     }
 
     /// Sets levels of one side; a quantity of zero removes the level. Appends the changes to `changes`, and

@@ -174,10 +174,6 @@ impl Decimal {
     pub fn price_at_scale(self, scale: u8) -> Result<u64, ScaleError> {
         u64::try_from(self.at_scale(scale)?).map_err(|_| ScaleError::TooLarge)
     }
-
-    pub fn is_zero(self) -> bool {
-        self.digits == 0
-    }
 }
 
 /// Formats the number as it was written: a digit before the point, and all decimal places.

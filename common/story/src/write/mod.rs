@@ -129,11 +129,6 @@ impl Story {
         line
     }
 
-    /// Writes a command as a line without a newline.
-    pub fn write_command(&self, command: &Command, out: &mut impl Write) -> fmt::Result {
-        self.wording(Form::Short).write_command(command, out)
-    }
-
     /// The line of a command.
     pub fn command_line(&self, command: &Command) -> String {
         self.wording(Form::Short).command_line(command)
