@@ -12,6 +12,8 @@ use dbn::decode::dbn::{MetadataDecoder, RecordDecoder};
 use dbn::encode::{CsvEncoder, DbnEncodable, EncodeRecordTextExt};
 use dbn::{HasRType, RecordHeader, Schema, SymbolIndex, TsSymbolMap, VersionUpgradePolicy};
 
+use crate::guard::guarded;
+
 /// The number of records that are converted at a time.
 const BATCH_RECORDS: usize = 256;
 /// The size limit of a file's metadata, which is read into memory.
@@ -38,7 +40,7 @@ impl fmt::Display for OtherSchema {
 impl std::error::Error for OtherSchema {}
 
 /// Returns the stream as CSV if it is DBN, and unchanged otherwise. A record's line is its number plus 1.
-pub(crate) fn as_csv(mut stream: Stream) -> Result<Stream> {
+pub(crate) fn as_csv(mut stream: Stream, name: &str) -> Result<Stream> {
     let [b'D', b'B', b'N', version @ ..=8, a, b, c, d, ..] = *stream.fill_buf()? else {
         return Ok(stream);
     };
@@ -78,6 +80,7 @@ pub(crate) fn as_csv(mut stream: Stream) -> Result<Stream> {
         other => return Err(OtherSchema(other).into()),
     };
     Ok(Box::new(BufReader::new(Converter {
+        name: name.to_owned(),
         // Without symbols, the rows are named by their instrument ids.
         symbols: metadata.symbol_map().unwrap_or_default(),
         decoder,
@@ -89,6 +92,7 @@ pub(crate) fn as_csv(mut stream: Stream) -> Result<Stream> {
 }
 
 struct Converter {
+    name: String,
     decoder: RecordDecoder<CheckedRecords>,
     symbols: TsSymbolMap,
     convert: fn(&mut Converter, &mut Vec<u8>) -> dbn::Result<bool>,
@@ -130,10 +134,16 @@ impl Read for Converter {
                 return end.map(|()| 0).map_err(|it| io::Error::new(ErrorKind::InvalidData, it));
             }
             let mut text = Vec::new();
-            self.end = match (self.convert)(self, &mut text) {
+            // The encoder negates a negative price, which overflows for the lowest one.
+            let has_more = guarded(&self.name.clone(), || {
+                (self.convert)(self, &mut text).map_err(|error| anyhow!(damaged(&error)))
+            });
+            // A panic leaves a partial line.
+            while text.pop_if(|byte| *byte != b'\n').is_some() {}
+            self.end = match has_more {
                 Ok(true) => None,
                 Ok(false) => Some(Ok(())),
-                Err(error) => Some(Err(damaged(&error))),
+                Err(error) => Some(Err(error.to_string())),
             };
             self.text = Cursor::new(text);
         }

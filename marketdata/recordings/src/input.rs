@@ -24,10 +24,11 @@ pub(crate) struct Input {
 impl Input {
     /// The decompressed content. Databento's DBN is converted to CSV.
     pub(crate) fn stream(&self) -> Result<Stream> {
-        as_csv(match self.member {
+        let stream = match self.member {
             Some((at, _)) => Archive::open(&self.path)?.stream(at)?,
             None => open::stream(&self.path)?,
-        })
+        };
+        as_csv(stream, &self.to_string())
     }
 
     /// The path of a Parquet or Feather file, which is read in any order and so must not be packed.

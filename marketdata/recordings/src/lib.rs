@@ -25,6 +25,7 @@ mod filters;
 mod formats;
 mod gaps;
 mod generated;
+mod guard;
 mod info;
 mod input;
 mod interval;

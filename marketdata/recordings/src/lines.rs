@@ -35,8 +35,8 @@ impl Lines {
     /// Opens a file, compressed or not.
     pub(crate) fn open(path: &Path, kind: Kind) -> Result<Lines> {
         let name = path.display().to_string();
-        let reader =
-            open::stream(path).and_then(databento::as_csv).with_context(|| name.clone())?;
+        let reader = open::stream(path).and_then(|stream| databento::as_csv(stream, &name));
+        let reader = reader.with_context(|| name.clone())?;
         Ok(Lines { kind: Some(kind), ..Lines::new(name, reader) })
     }
 

@@ -12,9 +12,9 @@ use cli_support::escaped::Escaped;
 use cli_support::open::InputFile;
 use csv::ByteRecord;
 
-use super::guard::guarded;
 use super::records::{RECORD_BYTES_MAX, Records};
 use super::typed::{Unit, write_integer, write_plain};
+use crate::guard::guarded;
 use crate::input::Input;
 
 pub(super) const MAGIC: &[u8] = b"ARROW1";

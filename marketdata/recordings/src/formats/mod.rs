@@ -16,7 +16,6 @@ mod events;
 mod evidence;
 mod feather;
 mod file_market;
-mod guard;
 mod header;
 mod headerless;
 mod hftbacktest;

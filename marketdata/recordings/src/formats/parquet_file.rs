@@ -14,9 +14,9 @@ use parquet::errors::ParquetError;
 use parquet::file::reader::{ChunkReader, FileReader, Length, SerializedFileReader};
 use parquet::schema::types::ColumnDescriptor;
 
-use super::guard::guarded;
 use super::records::Records;
 use super::typed::{Unit, write_integer, write_plain};
+use crate::guard::guarded;
 use crate::input::Input;
 
 pub(super) const MAGIC: &[u8] = b"PAR1";

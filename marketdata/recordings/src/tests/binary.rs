@@ -62,6 +62,16 @@ fn candles_orders_and_quotes_of_dbn_play_under_their_symbols() {
 }
 
 #[test]
+#[cfg(debug_assertions)]
+fn a_price_that_overflows_in_the_dbn_library_is_damage() {
+    let mut damaged = sample("ohlcv.dbn");
+    // A candle ends with its close and its volume.
+    let close = damaged.len() - 16;
+    damaged[close..close + 8].copy_from_slice(&i64::MIN.to_le_bytes());
+    has(&given("a", damaged).failure().1, "the file is damaged");
+}
+
+#[test]
 fn a_packed_parquet_file_is_rejected_with_the_next_step() {
     let packed = zipped("BTCUSDT.parquet", &sample("index.snappy.parquet"));
     has(&given("a.zip", packed).failure().1, "unpack it first");

@@ -1,4 +1,4 @@
-//! The Parquet and Arrow libraries panic on some damaged files. This module reports that as damage of the file.
+//! The Parquet, Arrow and DBN libraries panic on some damaged files. This module reports that as damage of the file.
 
 use std::cell::RefCell;
 use std::io::{Write, stderr};
@@ -16,7 +16,7 @@ thread_local! {
 
 /// Runs a step of decoding, and turns a panic in it into an error. A release build cannot continue after a
 /// panic, so it prints that error and exits. That happens when the file is opened, which reads all of it.
-pub(super) fn guarded<T>(file: &str, decode: impl FnOnce() -> Result<T>) -> Result<T> {
+pub(crate) fn guarded<T>(file: &str, decode: impl FnOnce() -> Result<T>) -> Result<T> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let previous = panic::take_hook();
