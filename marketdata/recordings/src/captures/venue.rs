@@ -59,6 +59,7 @@ impl Problems {
     }
 }
 
+#[derive(Default)]
 pub(super) struct Venue {
     engine: Engine,
     sequence: Sequence,
@@ -69,8 +70,9 @@ pub(super) struct Venue {
     instrument: InstrumentId,
     base: AssetId,
     quote: AssetId,
-    first: AccountId,
-    second: AccountId,
+    /// The accounts of resting orders and of aggressors, where a recording tells them apart.
+    pub(super) maker: AccountId,
+    pub(super) taker: AccountId,
     events: Vec<Event>,
     tap: Option<Tap>,
     /// Quantity per level.
@@ -84,26 +86,7 @@ pub(super) struct Venue {
 impl Venue {
     /// Opens the exchange: genesis, instrument, fees, and two funded accounts.
     pub(super) fn open(symbol: &str, base: &str, quote: &str) -> Result<Venue> {
-        let mut venue = Venue {
-            engine: Engine::new(),
-            sequence: Sequence::NONE,
-            stamp: Stamp(0),
-            number: 0,
-            orders: 0,
-            symbol: Text::new(symbol)?,
-            instrument: InstrumentId::NONE,
-            base: AssetId::NONE,
-            quote: AssetId::NONE,
-            first: AccountId::NONE,
-            second: AccountId::NONE,
-            events: Vec::new(),
-            tap: None,
-            book: PriceLevels::default(),
-            money: Balances::default(),
-            rejections: Problems::default(),
-            commands: 0,
-            trades: 0,
-        };
+        let mut venue = Venue { symbol: Text::new(symbol)?, ..Venue::default() };
         let envelope = Envelope::INTERNAL;
         venue.run(Genesis { envelope, seed: 1, rules: engine::RULES_VERSION });
         let joined = Envelope { origin: Origin { incarnation: 0, ..ORIGIN }, ..envelope };
@@ -123,7 +106,7 @@ impl Venue {
                 venue.run(Transfer { envelope, transfer, account, asset, direction, amount });
             }
         }
-        if venue.rejections.count > 0 || venue.second == AccountId::NONE {
+        if venue.rejections.count > 0 || venue.taker == AccountId::NONE {
             bail!("the engine rejected its setup: {}", venue.rejections.first.join("; "));
         }
         Ok(venue)
@@ -158,15 +141,6 @@ impl Venue {
         if let Some(tap) = &mut self.tap {
             tap.inherit(successor, of);
         }
-    }
-
-    /// The account that is opened first.
-    pub(super) fn first(&self) -> AccountId {
-        self.first
-    }
-
-    pub(super) fn second(&self) -> AccountId {
-        self.second
     }
 
     /// Advances the time. An earlier time is ignored.
@@ -396,9 +370,9 @@ impl Venue {
                     (defined.instrument, defined.base, defined.quote);
             }
             Event::AccountDefined(defined) if defined.name.as_str() == ACCOUNTS[0] => {
-                self.first = defined.account;
+                self.maker = defined.account;
             }
-            Event::AccountDefined(defined) => self.second = defined.account,
+            Event::AccountDefined(defined) => self.taker = defined.account,
             _ => self.money.absorb(event),
         }
     }

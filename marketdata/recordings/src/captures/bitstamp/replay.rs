@@ -71,6 +71,7 @@ pub(super) struct Tally {
     pub(super) levels_equal: u64,
 }
 
+#[derive(Default)]
 pub(super) struct Replay {
     pub(super) venue: Venue,
     pub(super) tally: Tally,
@@ -92,22 +93,7 @@ pub(super) struct Replay {
 
 impl Replay {
     pub(super) fn open() -> Result<Replay> {
-        Ok(Replay {
-            venue: Venue::open("BTCUSD", "BTC", "USD")?,
-            tally: Tally::default(),
-            fills: Vec::new(),
-            printed: Vec::new(),
-            outcomes: Outcomes::default(),
-            price_places: 0,
-            lines: 0,
-            open: HashMap::new(),
-            by_id: HashMap::new(),
-            before: HashMap::new(),
-            seen: HashSet::new(),
-            deleted_unseen: HashSet::new(),
-            seeded: false,
-            deepest: [None; 2],
-        })
+        Ok(Replay { venue: Venue::open("BTCUSD", "BTC", "USD")?, ..Replay::default() })
     }
 
     pub(super) fn advance(&mut self, record: Record) {
@@ -186,8 +172,8 @@ impl Replay {
     /// One account buys, the other sells.
     fn account(&self, side: Side) -> AccountId {
         match side {
-            Side::Buy => self.venue.first(),
-            Side::Sell => self.venue.second(),
+            Side::Buy => self.venue.maker,
+            Side::Sell => self.venue.taker,
         }
     }
 

@@ -99,7 +99,7 @@ pub(super) fn run_auction(inputs: &OpeningInputs) -> Result<AuctionResult> {
     venue.set_status(InstrumentStatus::OpeningAuction, |_| ());
     let mut result = AuctionResult::default();
     let mut ids = HashMap::new();
-    let account = venue.first();
+    let account = venue.maker;
     for (id, side, price, lots) in inputs.limits.iter().copied() {
         let (quantity, time_in_force) = (quantity(lots), TimeInForce::Gtc);
         let limit = LimitOrder { account, side, price, quantity, time_in_force };

@@ -23,7 +23,7 @@ use super::queues::{Queues, RestingOrder};
 use super::shown::DisplayedBook;
 use anyhow::{Result, bail};
 use marketdata::crosses;
-use protocol::{AccountId, Event as EngineEvent, OrderId, Price, Side, Stamp, TimeInForce};
+use protocol::{Event as EngineEvent, OrderId, Price, Side, Stamp, TimeInForce};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// The maximum number of orders that rest at one time.
@@ -87,10 +87,9 @@ pub(super) struct Auctions {
     pub(super) differ: Problems,
 }
 
+#[derive(Default)]
 pub(super) struct Replay {
     pub(super) venue: Venue,
-    pub(super) maker: AccountId,
-    pub(super) taker: AccountId,
     pub(super) queues: Queues,
     /// The exchange's id of each of the engine's orders.
     pub(super) ids: HashMap<OrderId, u64>,
@@ -115,22 +114,7 @@ pub(super) struct Replay {
 impl Replay {
     pub(super) fn open() -> Result<Replay> {
         let venue = Venue::open("CONTRACT", "CONTRACT", "DOLLAR")?;
-        Ok(Replay {
-            maker: venue.first(),
-            taker: venue.second(),
-            venue,
-            queues: Queues::default(),
-            ids: HashMap::new(),
-            touched: BTreeSet::new(),
-            waiting: HashMap::new(),
-            canceled: BTreeSet::new(),
-            icebergs: HashSet::new(),
-            unplaced: HashSet::new(),
-            filled: BTreeMap::new(),
-            is_entered: false,
-            tally: Tally::default(),
-            shown: DisplayedBook::default(),
-        })
+        Ok(Replay { venue, ..Replay::default() })
     }
 
     pub(super) fn advance(&mut self, event: &Event) -> Result<()> {
@@ -369,7 +353,7 @@ impl Replay {
         if self.is_entered {
             let unprinted = &mut self.tally.unprinted;
             let note = |_: &_, engine_event: &EngineEvent| note_trade(unprinted, engine_event);
-            self.venue.replace(self.maker, before.order, price, quantity(size), note);
+            self.venue.replace(self.venue.maker, before.order, price, quantity(size), note);
         }
         self.put(order, RestingOrder { remaining: size, ..before });
     }
@@ -418,7 +402,7 @@ impl Replay {
         let Some(resting) = self.queues.remove(id) else { return };
         if self.is_entered {
             self.ids.remove(&resting.order);
-            self.venue.cancel(self.maker, resting.order);
+            self.venue.cancel(self.venue.maker, resting.order);
         }
     }
 
@@ -431,7 +415,7 @@ impl Replay {
         resting.remaining = rest;
         let (order, total) = (resting.order, resting.executed + rest);
         if self.is_entered {
-            self.venue.amend(self.maker, order, quantity(total));
+            self.venue.amend(self.venue.maker, order, quantity(total));
         }
     }
 
@@ -448,7 +432,7 @@ impl Replay {
     /// Enters a resting order into the engine.
     pub(super) fn place(&mut self, side: Side, price: Price, size: u64) -> OrderId {
         let limit = LimitOrder {
-            account: self.maker,
+            account: self.venue.maker,
             side,
             price,
             quantity: quantity(size),

@@ -30,7 +30,7 @@ impl Replay {
         self.tally.suspensions += 1;
         self.ids.clear();
         if self.venue.has_open_orders() {
-            self.venue.cancel_all(self.maker);
+            self.venue.cancel_all(self.venue.maker);
         }
     }
 
@@ -140,7 +140,7 @@ impl Replay {
         self.tally.levels_reentered += 1;
         for (order, _) in self.venue.queue(side, Price(price)) {
             self.ids.remove(&order);
-            self.venue.cancel(self.maker, order);
+            self.venue.cancel(self.venue.maker, order);
         }
         let queue: Vec<RestingOrder> = self.queues.queue(side, price).copied().collect();
         for resting in queue {

@@ -54,7 +54,7 @@ impl Replay {
     /// Enters the aggressor with the trade's price and quantity. None of it rests.
     fn aggress(&mut self, side: Side, print: Print) -> Vec<Fill> {
         let limit = LimitOrder {
-            account: self.taker,
+            account: self.venue.taker,
             side,
             price: print.price,
             quantity: quantity(print.size),

@@ -163,7 +163,7 @@ impl Replay {
             return Vec::new();
         };
         let limit = LimitOrder {
-            account: self.taker,
+            account: self.venue.taker,
             side: side.opposite(),
             price: price(last),
             quantity: quantity(expected.iter().map(|it| it.change.size).sum()),

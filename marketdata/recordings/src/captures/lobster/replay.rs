@@ -26,7 +26,7 @@ use super::judge::{BookChecker, Outcome};
 use super::queues::{KnownQueues, Queue, RestingOrder};
 use anyhow::Result;
 use marketdata::rank;
-use protocol::{AccountId, Amount, Event, Side, Stamp, TimeInForce, notional};
+use protocol::{Amount, Event, Side, Stamp, TimeInForce, notional};
 
 /// The queues are compared with the engine's at this interval of rows, and at the end.
 const QUEUES_EVERY: u64 = 10_000;
@@ -68,8 +68,6 @@ enum Suspension {
 
 pub(super) struct Replay {
     pub(super) venue: Venue,
-    pub(super) maker: AccountId,
-    pub(super) taker: AccountId,
     pub(super) queues: KnownQueues,
     pub(super) checker: BookChecker,
     pub(super) tally: Tally,
@@ -82,8 +80,6 @@ impl Replay {
     pub(super) fn open(symbol: &str, depth: usize) -> Result<Replay> {
         let venue = Venue::open(symbol, symbol, "DOLLAR")?;
         Ok(Replay {
-            maker: venue.first(),
-            taker: venue.second(),
             venue,
             queues: KnownQueues::default(),
             checker: BookChecker::new(depth),
@@ -191,7 +187,7 @@ impl Replay {
     pub(super) fn cancel_level(&mut self, side: Side, price: u64) -> Queue {
         let queue = self.queues.remove_level(side, price);
         for resting in &queue {
-            self.venue.cancel(self.maker, resting.order);
+            self.venue.cancel(self.venue.maker, resting.order);
         }
         queue
     }
@@ -199,7 +195,7 @@ impl Replay {
     /// Empties the book and fills it from a row.
     pub(super) fn seed(&mut self, step: &Step) {
         if self.venue.has_open_orders() {
-            self.venue.cancel_all(self.maker);
+            self.venue.cancel_all(self.venue.maker);
         }
         self.queues.clear();
         self.checker.reset(&step.row);
@@ -242,7 +238,7 @@ impl Replay {
     /// Enters a resting order; without a name its arrival was not seen.
     pub(super) fn add(&mut self, change: OrderChange, name: Option<i64>, step: &Step) {
         let limit = LimitOrder {
-            account: self.maker,
+            account: self.venue.maker,
             side: change.side,
             price: price(change.price),
             quantity: quantity(change.size),
@@ -269,8 +265,10 @@ impl Replay {
             // Nothing is left at that price. The comparison with the row will report it.
             let Some((now, taken)) = reduced else { return };
             match now.remaining {
-                0 => self.venue.cancel(self.maker, now.order),
-                rest => self.venue.amend(self.maker, now.order, quantity(now.executed + rest)),
+                0 => self.venue.cancel(self.venue.maker, now.order),
+                rest => {
+                    self.venue.amend(self.venue.maker, now.order, quantity(now.executed + rest))
+                }
             }
             size -= taken;
         }
