@@ -3,7 +3,7 @@
 //! Commands are numbered as a gateway numbers them. The book, trades and balances come from the events. The
 //! engine's own state is read only to check that it is the same ([`Venue::agrees`]).
 
-use super::report::Report;
+use super::report::{Problems, Report};
 use super::tap::{Tap, Trade};
 use anyhow::{Result, bail};
 use engine::Engine;
@@ -31,7 +31,6 @@ const MAKER_RATE: u32 = 10_000;
 const TAKER_RATE: u32 = 20_000;
 const ORIGIN: Origin = Origin { node: 0, slot: 1, incarnation: 1, number: 0 };
 const ACCOUNTS: [&str; 2] = ["first", "second"];
-const PROBLEMS_MAX: usize = 10;
 
 /// A new limit order.
 #[derive(Debug, Clone, Copy)]
@@ -41,22 +40,6 @@ pub(super) struct LimitOrder {
     pub(super) price: Price,
     pub(super) quantity: Quantity,
     pub(super) time_in_force: TimeInForce,
-}
-
-/// A count of problems, with the texts of the first few.
-#[derive(Debug, Default)]
-pub(super) struct Problems {
-    pub(super) count: u64,
-    pub(super) first: Vec<String>,
-}
-
-impl Problems {
-    pub(super) fn add(&mut self, text: impl FnOnce() -> String) {
-        self.count += 1;
-        if self.first.len() < PROBLEMS_MAX {
-            self.first.push(text());
-        }
-    }
 }
 
 #[derive(Default)]
@@ -269,14 +252,9 @@ impl Venue {
             ),
         )?;
         let rejected = self.rejections.count;
-        report.check(
-            rejected == 0,
-            format_args!(
-                "commands rejected: {rejected} of {}; trades: {}",
-                self.commands, self.trades
-            ),
-        )?;
-        report.notes(&self.rejections.first, rejected)
+        let text =
+            format!("commands rejected: {rejected} of {}; trades: {}", self.commands, self.trades);
+        report.check_none(&self.rejections, text)
     }
 
     /// Returns the holds for open orders, in base and quote.

@@ -13,7 +13,7 @@ mod replay;
 #[cfg(test)]
 mod tests;
 
-use super::report::Report;
+use super::report::{Problems, Report};
 use crate::formats::number::round_half_even;
 use crate::lines::Lines;
 use anyhow::Result;
@@ -173,5 +173,5 @@ fn print_causes(
     for (cause, count) in counts {
         report.note(format_args!("  {count} {cause}"))?;
     }
-    Ok(report.notes(&listed, unexplained)?)
+    Ok(report.list(&Problems { count: unexplained, first: listed })?)
 }

@@ -102,15 +102,15 @@ fn print_auctions(auctions: &Auctions, report: &mut Report<'_>) -> Result<()> {
             printed.count
         ),
     )?;
-    report.notes(&printed.first, printed.count)?;
-    report.notes(&lines.first, lines.count)?;
+    report.list(printed)?;
+    report.list(lines)?;
     if *held > 0 {
         report.note(format_args!(
             "orders filled in auctions: {orders_equal} of {orders} as the exchange's, {} not",
             differ.count
         ))?;
     }
-    Ok(report.notes(&differ.first, differ.count)?)
+    Ok(report.list(differ)?)
 }
 
 fn print_books(tally: &Tally, last: RowLocation, report: &mut Report<'_>) -> Result<()> {
@@ -123,22 +123,15 @@ fn print_books(tally: &Tally, last: RowLocation, report: &mut Report<'_>) -> Res
             tally.events_compared, tally.events, tally.levels_compared, differ.count
         ),
     )?;
-    report.notes(&differ.first, differ.count)?;
+    report.list(differ)?;
     let rests = &tally.remainders_differ;
-    report.check(
-        rests.count == 0,
-        format_args!(
-            "orders that were filled: {} have the rest that their next row shows, {} do not",
-            tally.remainders_equal, rests.count
-        ),
-    )?;
-    report.notes(&rests.first, rests.count)?;
-    let unprinted = &tally.unprinted;
-    report.check(
-        unprinted.count == 0,
-        format_args!("trades of orders that the exchange let rest: {}", unprinted.count),
-    )?;
-    Ok(report.notes(&unprinted.first, unprinted.count)?)
+    let text = format!(
+        "orders that were filled: {} have the rest that their next row shows, {} do not",
+        tally.remainders_equal, rests.count
+    );
+    report.check_none(rests, text)?;
+    let text = format!("trades of orders that the exchange let rest: {}", tally.unprinted.count);
+    Ok(report.check_none(&tally.unprinted, text)?)
 }
 
 fn print_trades(tally: &Tally, report: &mut Report<'_>) -> Result<()> {
@@ -171,5 +164,5 @@ fn print_trades(tally: &Tally, report: &mut Report<'_>) -> Result<()> {
         let causes: Vec<String> = causes.iter().map(Cause::to_string).collect();
         report.note(format_args!("  {count} {}", causes.join("; ")))?;
     }
-    Ok(report.notes(&tally.unexplained.first, unexplained)?)
+    Ok(report.list(&tally.unexplained)?)
 }

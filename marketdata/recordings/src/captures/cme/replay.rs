@@ -14,7 +14,8 @@
 //! those cancels and counted separately. Where an order crosses the book and stays, the engine's book is
 //! emptied, and entered again after the first event that leaves it uncrossed.
 
-use super::super::venue::{LimitOrder, Problems, Venue};
+use super::super::report::Problems;
+use super::super::venue::{LimitOrder, Venue};
 use super::auction::{self, AuctionResult, Cross};
 use super::causes::Cause;
 use super::format::{Action, Event, Order, Print, Row, RowLocation, quantity};

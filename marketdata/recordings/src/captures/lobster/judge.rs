@@ -1,11 +1,10 @@
 //! Comparison of the engine's book with the rows of the book file.
 
+use super::super::report::Problems;
 use super::format::{Row, Step, price, quantity};
 use marketdata::{PriceLevels, rank};
 use protocol::{Amount, Price, Side};
 use std::collections::BTreeSet;
-
-const MISMATCHES_LISTED_MAX: usize = 10;
 
 /// The result of comparing one row.
 #[derive(Debug, PartialEq, Eq)]
@@ -22,8 +21,7 @@ pub(super) struct Rows {
     pub(super) compared: u64,
     pub(super) equal: u64,
     pub(super) revealed: u64,
-    pub(super) mismatched: u64,
-    pub(super) listed: Vec<String>,
+    pub(super) mismatched: Problems,
 }
 
 /// **Invariant:** `hidden` are levels that the engine has already and the rows do not show yet.
@@ -131,10 +129,6 @@ impl BookChecker {
     }
 
     fn mismatch(&mut self, book: &PriceLevels<Amount>, step: &Step) {
-        self.rows.mismatched += 1;
-        if self.rows.listed.len() >= MISMATCHES_LISTED_MAX {
-            return;
-        }
         let differing = [Side::Sell, Side::Buy].into_iter().find_map(|side| {
             let (ours, theirs) = (self.visible(book, side), step.row.side(side));
             let at = self.difference(side, &ours, theirs)?;
@@ -146,7 +140,7 @@ impl BookChecker {
             true => differing.unwrap_or_else(|| "equal, but not comparable before".into()),
             false => "the row is crossed or not in order of price".into(),
         };
-        self.rows.listed.push(format!("line {}: {what}", step.line));
+        self.rows.mismatched.add(|| format!("line {}: {what}", step.line));
     }
 }
 

@@ -92,14 +92,14 @@ fn print(replay: &Replay, mut report: Report<'_>) -> Result<bool> {
 fn print_rows(replay: &Replay, report: &mut Report<'_>) -> Result<()> {
     let rows = &replay.checker.rows;
     report.check(
-        rows.mismatched == 0 && rows.compared > 0,
+        rows.mismatched.count == 0 && rows.compared > 0,
         format_args!(
             "book rows: {} compared, {} equal, {} equal with a level that slid into view, \
              {} mismatched",
-            rows.compared, rows.equal, rows.revealed, rows.mismatched
+            rows.compared, rows.equal, rows.revealed, rows.mismatched.count
         ),
     )?;
-    report.notes(&rows.listed, rows.mismatched)?;
+    report.list(&rows.mismatched)?;
     let auction = replay.tally.auction_rows;
     if auction > 0 {
         report.note(format_args!("{auction} rows of a halt's crossed book were not compared"))?;
@@ -122,7 +122,7 @@ fn print_executions(tally: &Tally, report: &mut Report<'_>) -> Result<()> {
             tally.fills_equal, tally.aggressors
         ),
     )?;
-    report.notes(&tally.fills_differ.first, tally.fills_differ.count)?;
+    report.list(&tally.fills_differ)?;
     let (seen, oldest) = (tally.seen, tally.seen_oldest);
     let allowed = EXCEPTIONS_FLOOR + seen * EXCEPTIONS_PERCENT_MAX / 100;
     report.check(
@@ -133,23 +133,17 @@ fn print_executions(tally: &Tally, report: &mut Report<'_>) -> Result<()> {
             tally.unseen_oldest, tally.exceptions.count
         ),
     )?;
-    report.notes(&tally.exceptions.first, tally.exceptions.count)?;
-    report.check(
-        tally.unprinted.count == 0,
-        format_args!("trades of orders that the exchange let rest: {}", tally.unprinted.count),
-    )?;
-    Ok(report.notes(&tally.unprinted.first, tally.unprinted.count)?)
+    report.list(&tally.exceptions)?;
+    let text = format!("trades of orders that the exchange let rest: {}", tally.unprinted.count);
+    Ok(report.check_none(&tally.unprinted, text)?)
 }
 
 fn print_engine(replay: &Replay, report: &mut Report<'_>) -> Result<()> {
     let queues = &replay.tally.queues;
-    report.check(
-        queues.count == 0,
-        format_args!(
-            "queues in order of arrival: {} levels compared, {} mismatched",
-            replay.tally.queues_compared, queues.count
-        ),
-    )?;
-    report.notes(&queues.first, queues.count)?;
+    let text = format!(
+        "queues in order of arrival: {} levels compared, {} mismatched",
+        replay.tally.queues_compared, queues.count
+    );
+    report.check_none(queues, text)?;
     Ok(replay.venue.print(replay.held(), report)?)
 }

@@ -20,7 +20,8 @@
 //! After a mismatch the book is reloaded from the row. One error therefore affects one line, or the remaining
 //! lines of one aggressor.
 
-use super::super::venue::{LimitOrder, Problems, Venue};
+use super::super::report::Problems;
+use super::super::venue::{LimitOrder, Venue};
 use super::format::{Kind, OrderChange, Row, Step, price, quantity};
 use super::judge::{BookChecker, Outcome};
 use super::queues::{KnownQueues, Queue, RestingOrder};
