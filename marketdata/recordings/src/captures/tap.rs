@@ -187,10 +187,7 @@ impl Tap {
     }
 
     fn add(&mut self, (side, price): Level, order: u64, quantity: u64) -> Change {
-        match self.emitted.get_mut(side, price.0) {
-            Some(queue) => queue.push((order, quantity)),
-            None => self.emitted.set(side, price.0, vec![(order, quantity)]),
-        }
+        self.emitted.get_or_default(side, price.0).push((order, quantity));
         Change::Add { order, side, price, quantity: Quantity(quantity) }
     }
 

@@ -1,6 +1,7 @@
 //! The order outcomes that the exchange logged, used to find the two orders behind a printed trade.
 
 use super::format::{Entry, Order, Record};
+use marketdata::crosses;
 use protocol::{Price, Quantity, Side};
 use std::collections::HashMap;
 
@@ -121,10 +122,7 @@ impl Outcomes {
     ) -> Option<[Outcome; 2]> {
         let from = self.list.partition_point(|it| it.received_ms + APART_MS_MAX < received_ms);
         let fits = |(_, it): &(usize, &Outcome)| {
-            let limit_holds = match it.side {
-                Side::Buy => it.price >= price,
-                Side::Sell => it.price <= price,
-            };
+            let limit_holds = crosses(it.side, it.price.0, price.0);
             let is_late = self.is_before_create(it);
             !it.is_used && limit_holds && it.is_consistent_with(price, quantity, is_late)
         };

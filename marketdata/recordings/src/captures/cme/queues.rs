@@ -58,10 +58,7 @@ impl Queues {
         self.arrivals += 1;
         let resting = RestingOrder { arrival: self.arrivals, ..resting };
         self.levels_by_id.insert(resting.id, (side, price, self.arrivals));
-        match self.levels.get_mut(side, price) {
-            Some(queue) => queue.push_back(resting),
-            None => self.levels.set(side, price, VecDeque::from([resting])),
-        }
+        self.levels.get_or_default(side, price).push_back(resting);
     }
 
     pub(super) fn remove(&mut self, id: u64) -> Option<RestingOrder> {

@@ -319,7 +319,7 @@ impl Replay {
     fn clear(&mut self) {
         self.suspend();
         self.queues.clear();
-        self.shown.clear();
+        self.shown = DisplayedBook::default();
         self.touched.clear();
     }
 

@@ -30,10 +30,7 @@ impl DisplayedBook {
         let Order { id, side, price, size } = order;
         self.remove(id);
         self.levels_by_id.insert(id, (side, price.0));
-        match self.levels.get_mut(side, price.0) {
-            Some(level) => drop(level.insert(id, size)),
-            None => self.levels.set(side, price.0, Level::from([(id, size)])),
-        }
+        self.levels.get_or_default(side, price.0).insert(id, size);
     }
 
     /// Reduces the order by `size`, and returns the remainder if the order is known.
@@ -53,11 +50,6 @@ impl DisplayedBook {
         if level.is_empty() {
             self.levels.remove(side, price);
         }
-    }
-
-    pub(super) fn clear(&mut self) {
-        self.levels.clear();
-        self.levels_by_id.clear();
     }
 
     pub(super) fn len(&self) -> usize {

@@ -19,7 +19,7 @@ use crate::lines;
 use anyhow::Result;
 use cli_support::progress::Progress;
 use format::{PairReader, Step};
-use protocol::Side;
+use marketdata::crosses;
 use replay::{Replay, Tally};
 use std::io::Write;
 use std::path::Path;
@@ -69,10 +69,7 @@ fn replay(mut steps: PairReader, out: &mut dyn Write) -> Result<bool> {
 /// Whether two consecutive executions have the same time and side, and move away from the best price.
 fn is_same_aggressor(step: &Step, next: &Step) -> bool {
     let (Some(one), Some(other)) = (step.execution(), next.execution()) else { return false };
-    let walks_on = match one.side {
-        Side::Buy => other.price <= one.price,
-        Side::Sell => other.price >= one.price,
-    };
+    let walks_on = crosses(one.side, one.price, other.price);
     step.message.time == next.message.time && one.side == other.side && walks_on
 }
 

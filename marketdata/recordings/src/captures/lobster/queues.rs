@@ -45,35 +45,23 @@ pub(super) struct KnownQueues {
 }
 
 impl KnownQueues {
-    pub(super) fn best(&self, side: Side) -> Option<u64> {
-        self.levels.best(side)
-    }
-
-    pub(super) fn clear(&mut self) {
-        self.levels.clear();
-    }
-
     pub(super) fn levels(&self, side: Side) -> impl DoubleEndedIterator<Item = (u64, &Queue)> {
         self.levels.levels(side)
     }
 
     /// Would an order of this side and price trade?
     pub(super) fn would_trade(&self, side: Side, price: u64) -> bool {
-        self.best(side.opposite()).is_some_and(|best| crosses(side, price, best))
+        self.levels.best(side.opposite()).is_some_and(|best| crosses(side, price, best))
     }
 
     pub(super) fn add(&mut self, side: Side, price: u64, resting: RestingOrder) {
-        match self.levels.get_mut(side, price) {
-            Some(queue) => {
-                // The id is reused, so the order that had it becomes anonymous.
-                let same = |it: &&mut RestingOrder| it.name.is_some() && it.name == resting.name;
-                if let Some(older) = queue.iter_mut().find(same) {
-                    older.name = None;
-                }
-                queue.push_back(resting);
-            }
-            None => self.levels.set(side, price, VecDeque::from([resting])),
+        let queue = self.levels.get_or_default(side, price);
+        // The id is reused, so the order that had it becomes anonymous.
+        let same = |it: &&mut RestingOrder| it.name.is_some() && it.name == resting.name;
+        if let Some(older) = queue.iter_mut().find(same) {
+            older.name = None;
         }
+        queue.push_back(resting);
     }
 
     pub(super) fn remove_level(&mut self, side: Side, price: u64) -> Queue {
@@ -96,7 +84,7 @@ impl KnownQueues {
     }
 
     pub(super) fn fit(&self, side: Side, price: u64, name: i64, size: u64) -> Fit {
-        if self.best(side) != Some(price) {
+        if self.levels.best(side) != Some(price) {
             return Fit::NotBest;
         }
         let Some(oldest) = self.levels.get(side, price).and_then(VecDeque::front) else {
@@ -199,7 +187,7 @@ mod tests {
         assert_eq!(reduce(8, 1), Some((1, 2, 1)));
         assert_eq!(reduce(8, 9), Some((1, 0, 2)));
         assert_eq!(reduce(8, 9), None);
-        assert_eq!(known.best(Side::Buy), None);
+        assert_eq!(known.levels.best(Side::Buy), None);
     }
 
     #[test]

@@ -198,7 +198,7 @@ impl Replay {
         if self.venue.has_open_orders() {
             self.venue.cancel_all(self.venue.maker);
         }
-        self.queues.clear();
+        self.queues = KnownQueues::default();
         self.checker.reset(&step.row);
         self.suspended = (!step.row.is_possible()).then_some(Suspension::Impossible);
         if self.suspended.is_some() {
@@ -294,9 +294,8 @@ impl Replay {
             let levels = self.queues.levels(side);
             levels.flat_map(|(at, queue)| queue.iter().map(move |it| (at, it.remaining)))
         };
-        let base = orders(Side::Sell).map(|(_, size)| quantity(size).into());
+        let base = orders(Side::Sell).map(|(_, size)| Amount::from(quantity(size)));
         let quote = orders(Side::Buy).map(|(at, size)| notional(price(at), quantity(size)));
-        let sum = |sum: Amount, next: Amount| sum + next;
-        (base.fold(Amount::ZERO, sum), quote.fold(Amount::ZERO, sum))
+        (base.sum(), quote.sum())
     }
 }
