@@ -87,12 +87,8 @@ pub(super) fn stamp_ns(text: &[u8], otherwise: u64) -> Option<u64> {
 
 /// Splits off the first word at the space after it.
 pub(super) fn word(bytes: &[u8]) -> (&[u8], &[u8]) {
-    match bytes.iter().position(|&byte| byte == b' ') {
-        Some(at) => bytes
-            .split_at_checked(at)
-            .map_or((bytes, &[][..]), |(word, rest)| (word, rest.get(1..).unwrap_or(&[]))),
-        None => (bytes, &[]),
-    }
+    let mut parts = bytes.splitn(2, |&byte| byte == b' ');
+    (parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
 }
 
 /// The value of `symbol` in a URL.

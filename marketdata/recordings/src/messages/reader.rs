@@ -4,7 +4,7 @@ use cli_support::escaped::Escaped;
 use cli_support::open::{self, Stream, Truncated};
 use feed::adapter::Venue;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -49,9 +49,12 @@ impl fmt::Display for Error {
 impl std::error::Error for Error {}
 
 /// The Binance market of a recording, as specified by the user.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum MarketOption {
+    /// Spot
     Spot,
+    /// USD-M futures
+    #[value(name = "usdm")]
     UsdM,
 }
 
@@ -115,8 +118,8 @@ struct Recording {
     clock_ns: u64,
     ahead: Option<RecordedEvent>,
     guess: MarketGuess,
-    /// Connections of our own format, by their numbers.
-    own: Vec<(u32, usize, u64)>,
+    /// Connections of our own format, by their numbers: the index, and the time of opening.
+    own: BTreeMap<u32, (usize, u64)>,
 }
 
 /// The market of a file, as far as it can be detected from its lines.
@@ -129,12 +132,8 @@ struct MarketGuess {
 impl Recordings {
     /// Opens all files. `market` overrides the detection of the market of Binance's messages.
     pub fn open(paths: &[PathBuf], market: Option<MarketOption>) -> Result<Recordings, Error> {
-        let mut recordings =
-            Recordings { files: Vec::new(), connections: Vec::new(), market, last: 0 };
-        for path in paths {
-            recordings.files.push(detect(path, open::stream(path))?);
-        }
-        recordings.check_not_empty()
+        let files = paths.iter().map(|path| detect(path, open::stream(path)));
+        Recordings::new(files.collect::<Result<_, _>>()?, market)
     }
 
     /// Reads from memory or from streams instead of files.
@@ -142,22 +141,18 @@ impl Recordings {
         sources: impl IntoIterator<Item = (&'a str, Box<dyn Read + Send>)>,
         market: Option<MarketOption>,
     ) -> Result<Recordings, Error> {
-        let mut recordings =
-            Recordings { files: Vec::new(), connections: Vec::new(), market, last: 0 };
-        for (name, reader) in sources {
-            let path = Path::new(name);
-            recordings.files.push(detect(path, open::reader(reader))?);
-        }
-        recordings.check_not_empty()
+        let files =
+            sources.into_iter().map(|(name, reader)| detect(Path::new(name), open::reader(reader)));
+        Recordings::new(files.collect::<Result<_, _>>()?, market)
     }
 
     /// A newly created file is empty, so one of several files may be empty.
-    fn check_not_empty(self) -> Result<Recordings, Error> {
-        match self.files.as_slice() {
+    fn new(files: Vec<Recording>, market: Option<MarketOption>) -> Result<Recordings, Error> {
+        match files.as_slice() {
             [first, rest @ ..] if first.is_empty && rest.iter().all(|file| file.is_empty) => {
                 Err(Error { file: first.name.clone(), line: 0, what: "is empty".to_owned() })
             }
-            _ => Ok(self),
+            _ => Ok(Recordings { files, connections: Vec::new(), market, last: 0 }),
         }
     }
 
@@ -274,7 +269,7 @@ impl Recording {
             clock_ns: 0,
             ahead: None,
             guess: MarketGuess::default(),
-            own: Vec::new(),
+            own: BTreeMap::new(),
         }
     }
 
@@ -350,8 +345,8 @@ impl Recording {
         let (mark, words) = match rest.split_first() {
             Some((mark @ (b'@' | b'#'), words)) => (*mark, words),
             _ => {
-                let connection = match self.own.iter().find(|it| it.0 == 0) {
-                    Some(&(_, connection, _)) => connection,
+                let connection = match self.own.get(&0) {
+                    Some(&(connection, _)) => connection,
                     None => self.guessed(rest, connections, market)?,
                 };
                 return Ok(Some(self.stamped(receive_ns, connection, message(rest))));
@@ -405,7 +400,7 @@ impl Recording {
 
     fn numbered(&self, number: &[u8]) -> Option<usize> {
         let number: u32 = std::str::from_utf8(number).ok()?.parse().ok()?;
-        self.own.iter().find(|it| it.0 == number).map(|&(_, connection, _)| connection)
+        self.own.get(&number).map(|&(connection, _)| connection)
     }
 
     /// `#open <connection> <venue> <market> <symbols> <url>`
@@ -425,17 +420,12 @@ impl Recording {
         };
         let connection = connection_index(connections, &format!("{number} {text}"), || venue);
         let connection = connection.ok_or_else(|| self.error("too many connections"))?;
-        let before = self.own.iter().position(|it| it.0 == number);
+        let before = self.own.insert(number, (connection, receive_ns));
         // Each file repeats the `#open` lines of open connections; report the event only once.
-        let repeats = before.and_then(|at| self.own.get(at)).is_some_and(|it| it.2 == receive_ns);
-        if let Some(at) = before {
-            self.own.swap_remove(at);
+        if before.is_some_and(|(_, opened_ns)| opened_ns == receive_ns) {
+            return Ok(None);
         }
-        self.own.push((number, connection, receive_ns));
-        match repeats {
-            true => Ok(None),
-            false => Ok(Some(self.stamped(receive_ns, connection, RecordedKind::Opened))),
-        }
+        Ok(Some(self.stamped(receive_ns, connection, RecordedKind::Opened)))
     }
 
     /// Returns the connection of a message that does not name one.
@@ -445,22 +435,15 @@ impl Recording {
         connections: &mut Vec<RecordedConnection>,
         market: Option<MarketOption>,
     ) -> Result<usize, Error> {
-        let found = match bitget_market(text) {
-            Some(market) => {
-                let venue = || named("bitget", market);
-                connection_index(connections, &format!("bitget {market}"), || {
-                    venue().unwrap_or_else(spot)
-                })
-            }
-            None => {
-                let is_usdm = market.map_or(self.guess.is_usdm, |it| it == MarketOption::UsdM);
-                let (market, at) = (if is_usdm { "usdm" } else { "spot" }, self.guess.is_us);
-                let name = format!("binance {market}{}", if at { " us" } else { "" });
-                connection_index(connections, &name, || {
-                    named("binance", market).unwrap_or_else(spot)
-                })
-            }
+        let is_usdm = market.map_or(self.guess.is_usdm, |given| given == MarketOption::UsdM);
+        let (venue, market) = match bitget_market(text) {
+            Some(market) => ("bitget", market),
+            None => ("binance", if is_usdm { "usdm" } else { "spot" }),
         };
+        let region = if venue == "binance" && self.guess.is_us { " us" } else { "" };
+        let name = format!("{venue} {market}{region}");
+        let found =
+            connection_index(connections, &name, || named(venue, market).unwrap_or_else(spot));
         found.ok_or_else(|| self.error("too many connections"))
     }
 }

@@ -100,10 +100,7 @@ impl Expectations {
         parsed: &ParsedMessage,
         out: &mut dyn Write,
     ) -> Result<()> {
-        if !self.seen.contains_key(source.symbol()) {
-            self.seen.insert(source.symbol().to_owned(), SymbolResults::default());
-        }
-        let seen = self.seen.get_mut(source.symbol()).context("a source without symbol")?;
+        let seen = self.seen.entry(source.symbol().to_owned()).or_default();
         seen.take_in(source.book(), depth, parsed);
         if self.form == RowLayout::Binance && depth.is_snapshot {
             return Ok(());
@@ -236,10 +233,7 @@ fn read_rows(mut lines: impl BufRead) -> Result<(RowLayout, Rows)> {
             }
             Some(_) => {
                 let (symbol, _) = row.split_once(',').with_context(|| format!("line {number}"))?;
-                match rows.get_mut(symbol) {
-                    Some(rows) => rows.push(row.into()),
-                    None => drop(rows.insert(symbol.to_owned(), vec![row.into()])),
-                }
+                rows.entry(symbol.to_owned()).or_default().push(row.into());
             }
         }
     }

@@ -7,8 +7,8 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crate::messages::{MarketOption, Player, Recordings};
-use anyhow::{Context, Result, anyhow, ensure};
-use clap::{Args, ValueEnum};
+use anyhow::{Context, Result, ensure};
+use clap::Args;
 use cli_support::Signals;
 use cli_support::escaped::Escaped;
 use feed::adapter::{Action, Depth, Note, ParsedMessage, Quote, Sink, Trade};
@@ -40,7 +40,7 @@ pub struct Replay {
     pub speed: String,
     /// Binance market of the messages; default: detected from the recording
     #[arg(long = "binance-market", alias = "market", value_enum)]
-    pub market: Option<MarketName>,
+    pub market: Option<MarketOption>,
     /// Compare with EXPECTED.obi.csv.gz and EXPECTED.summary.json; exit with 1 unless every row and
     /// the final books match
     #[arg(long, value_name = "EXPECTED")]
@@ -56,14 +56,6 @@ impl Replay {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum MarketName {
-    /// Spot
-    Spot,
-    /// USD-M futures
-    Usdm,
-}
-
 /// Gets each trade, and each change of a book or of its state, with the time of the message that caused it.
 pub type OnChange<'a> = &'a mut dyn FnMut(&FeedEvent, u64) -> Result<()>;
 
@@ -74,13 +66,9 @@ pub fn replay(
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<bool> {
-    let market = args.market.map(|it| match it {
-        MarketName::Spot => MarketOption::Spot,
-        MarketName::Usdm => MarketOption::UsdM,
-    });
     let pace = Pace::new(&args.speed)?;
     let expectations = args.expect.as_deref().map(Expectations::open).transpose()?;
-    let recordings = Recordings::open(&args.files, market).map_err(|error| anyhow!(error))?;
+    let recordings = Recordings::open(&args.files, args.market)?;
     play(recordings, pace, (expectations, on_change), signals, out)
 }
 
@@ -104,7 +92,7 @@ pub fn play(
         now: 0,
     };
     let (begin, mut messages) = (Instant::now(), 0_u64);
-    while let Some(recorded) = recordings.read_next().map_err(|error| anyhow!(error))? {
+    while let Some(recorded) = recordings.read_next()? {
         if signals.stop.load(Ordering::Relaxed) {
             break;
         }
