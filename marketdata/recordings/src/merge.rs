@@ -53,7 +53,7 @@ impl MergedUpdates {
     pub(crate) fn skip_to(
         &mut self,
         from: Stamp,
-        mut on_skipped: impl FnMut(&MarketUpdate) -> Result<()>,
+        on_skipped: &mut dyn FnMut(&MarketUpdate) -> Result<()>,
     ) -> Result<()> {
         let mut books = vec![Book::default(); self.suppliers.len()];
         // The last mark and the last funding rate of each listing.

@@ -123,7 +123,7 @@ impl Recording {
     ///
     /// What is generated, such as the path inside a candle, does not depend on the data before that time.
     pub fn updates(&self, from: Stamp) -> Result<MergedUpdates> {
-        self.played(self.open_parts(from, Some(from))?, from, |_| Ok(()))
+        self.played(self.open_parts(from, Some(from))?, from, &mut |_| Ok(()))
     }
 
     /// Like [`Recording::updates`], but first passes all earlier updates to `on_past`. An error of `on_past`
@@ -131,16 +131,16 @@ impl Recording {
     pub fn updates_with_past(
         &self,
         from: Stamp,
-        on_past: impl FnMut(&MarketUpdate) -> Result<()>,
+        mut on_past: impl FnMut(&MarketUpdate) -> Result<()>,
     ) -> Result<MergedUpdates> {
-        self.played(self.open_parts(self.start, Some(from))?, from, on_past)
+        self.played(self.open_parts(self.start, Some(from))?, from, &mut on_past)
     }
 
     fn played(
         &self,
         mut updates: MergedUpdates,
         from: Stamp,
-        on_past: impl FnMut(&MarketUpdate) -> Result<()>,
+        on_past: &mut dyn FnMut(&MarketUpdate) -> Result<()>,
     ) -> Result<MergedUpdates> {
         updates.skip_to(from, on_past)?;
         updates.tick_changes = TickChanges::of(&self.listings);
@@ -151,7 +151,7 @@ impl Recording {
     pub fn recorded_updates(&self) -> Result<MergedUpdates> {
         let mut updates =
             self.open_parts(self.start, self.has_mixed_books.then_some(self.start))?;
-        updates.skip_to(self.start, |_| Ok(()))?;
+        updates.skip_to(self.start, &mut |_| Ok(()))?;
         Ok(updates)
     }
 

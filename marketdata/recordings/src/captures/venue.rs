@@ -135,10 +135,9 @@ impl Venue {
     pub(super) fn place(
         &mut self,
         limit: LimitOrder,
-        after: impl FnMut(&PriceLevels<Amount>, &Event),
+        mut after: impl FnMut(&PriceLevels<Amount>, &Event),
     ) -> Option<OrderId> {
-        let kind = OrderKind::Limit;
-        self.enter(kind, limit, after)
+        self.enter(OrderKind::Limit, limit, &mut after)
     }
 
     /// Enters a market order; in an auction it waits beside the book.
@@ -150,14 +149,14 @@ impl Venue {
     ) -> Option<OrderId> {
         let (price, time_in_force) = (Price::ZERO, TimeInForce::Gtc);
         let limit = LimitOrder { account, side, price, quantity, time_in_force };
-        self.enter(OrderKind::Market, limit, |_, _| ())
+        self.enter(OrderKind::Market, limit, &mut |_, _| ())
     }
 
     /// Changes the phase of trading; `after` as in [`Venue::place`].
     pub(super) fn set_status(&mut self, status: InstrumentStatus, mut after: impl FnMut(&Event)) {
         let (envelope, symbol) = (Envelope::INTERNAL, self.symbol);
         let command = SetInstrumentStatus { envelope, symbol, status };
-        self.apply(command.into(), |_, event| after(event));
+        self.apply(command.into(), &mut |_, event| after(event));
     }
 
     pub(super) fn set_trading_rules(&mut self, rules: TradingRules) {
@@ -167,7 +166,7 @@ impl Venue {
 
     /// Sends a tick, so that the engine processes the time; `after` as in [`Venue::place`].
     pub(super) fn tick(&mut self, mut after: impl FnMut(&Event)) {
-        self.apply(Tick { envelope: Envelope::INTERNAL }.into(), |_, event| after(event));
+        self.apply(Tick { envelope: Envelope::INTERNAL }.into(), &mut |_, event| after(event));
     }
 
     /// Whether no command was rejected, no balance was negative, and all accounts sum to zero.
@@ -203,11 +202,11 @@ impl Venue {
         order: OrderId,
         price: Price,
         quantity: Quantity,
-        after: impl FnMut(&PriceLevels<Amount>, &Event),
+        mut after: impl FnMut(&PriceLevels<Amount>, &Event),
     ) {
         let (envelope, instrument) = (Envelope::INTERNAL, self.instrument);
         let command = ReplaceOrder { envelope, account, instrument, order, price, quantity };
-        self.apply(command.into(), after);
+        self.apply(command.into(), &mut after);
     }
 
     pub(super) fn cancel_all(&mut self, account: AccountId) {
@@ -272,7 +271,7 @@ impl Venue {
         &mut self,
         kind: OrderKind,
         limit: LimitOrder,
-        after: impl FnMut(&PriceLevels<Amount>, &Event),
+        after: &mut dyn FnMut(&PriceLevels<Amount>, &Event),
     ) -> Option<OrderId> {
         let request = OrderRequest {
             account: limit.account,
@@ -303,10 +302,10 @@ impl Venue {
     }
 
     fn run(&mut self, command: impl Into<Command>) {
-        self.apply(command.into(), |_, _| ());
+        self.apply(command.into(), &mut |_, _| ());
     }
 
-    fn apply(&mut self, mut command: Command, mut after: impl FnMut(&PriceLevels<Amount>, &Event)) {
+    fn apply(&mut self, mut command: Command, after: &mut dyn FnMut(&PriceLevels<Amount>, &Event)) {
         if command.is_numbered() {
             self.number += 1;
             command.envelope_mut().origin = Origin { number: self.number, ..ORIGIN };

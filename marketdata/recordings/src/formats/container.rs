@@ -37,7 +37,7 @@ impl Container {
         statements: &Statements,
     ) -> Result<Detection<Container>> {
         if head.starts_with(parquet_file::MAGIC) {
-            let mut records = ParquetRecords::open(input, |_| true)?;
+            let mut records = ParquetRecords::open(input, &|_| true)?;
             return Ok(Container::Parquet.with_names(
                 &records.names(),
                 &first(&mut records)?,
@@ -45,7 +45,7 @@ impl Container {
             ));
         }
         if head.starts_with(feather::MAGIC) {
-            let mut records = FeatherRecords::open(input, |_| true)?;
+            let mut records = FeatherRecords::open(input, &|_| true)?;
             return Ok(Container::Feather.with_names(
                 &records.names(),
                 &first(&mut records)?,

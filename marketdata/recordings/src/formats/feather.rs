@@ -32,7 +32,7 @@ pub(super) struct FeatherRecords {
 
 impl FeatherRecords {
     /// Converts only the columns for which `is_used` is true.
-    pub(super) fn open(input: &Input, is_used: impl Fn(usize) -> bool) -> Result<FeatherRecords> {
+    pub(super) fn open(input: &Input, is_used: &dyn Fn(usize) -> bool) -> Result<FeatherRecords> {
         let (name, file) = (input.to_string(), InputFile::open(input.seekable()?)?);
         let file = guarded(&name, || FileReader::try_new_buffered(file, None).map_err(unreadable))?;
         let is_used = (0..file.schema().fields().len()).map(is_used).collect();

@@ -76,7 +76,7 @@ struct Cells {
 
 impl ParquetRecords {
     /// Reads only the columns for which `is_used` is true.
-    pub(super) fn open(input: &Input, is_used: impl Fn(usize) -> bool) -> Result<ParquetRecords> {
+    pub(super) fn open(input: &Input, is_used: &dyn Fn(usize) -> bool) -> Result<ParquetRecords> {
         let (name, file) = (input.to_string(), Chunks(InputFile::open(input.seekable()?)?));
         let file = guarded(&name, || SerializedFileReader::new(file).map_err(unreadable))?;
         let described = file.metadata().file_metadata().schema_descr().columns().iter().enumerate();
@@ -164,6 +164,7 @@ impl Records for ParquetRecords {
 impl ColumnCursor {
     fn decode(&mut self, rows: usize) -> Result<(), ParquetError> {
         let (unit, cells) = (self.unit, &mut self.cells);
+        let is_unsigned = self.is_unsigned;
         let bytes = |cell: &mut Vec<u8>, bytes: &[u8]| match unit {
             Unit::Decimal(_) => write_integer(cell, big_endian(bytes), unit),
             _ => cell.extend_from_slice(bytes),
@@ -171,31 +172,17 @@ impl ColumnCursor {
         cells.texts.clear();
         let Some(reader) = &mut self.reader else { return Ok(()) };
         match reader {
-            ColumnReader::BoolColumnReader(it) => {
-                decode(it, rows, cells, |cell, it| write_plain(cell, it))
-            }
-            ColumnReader::FloatColumnReader(it) => {
-                decode(it, rows, cells, |cell, it| write_plain(cell, it))
-            }
-            ColumnReader::DoubleColumnReader(it) => {
-                decode(it, rows, cells, |cell, it| write_plain(cell, it))
-            }
-            ColumnReader::Int32ColumnReader(it) if self.is_unsigned => {
-                decode(it, rows, cells, |cell, it| {
-                    write_integer(cell, it.cast_unsigned().into(), unit)
-                })
-            }
-            ColumnReader::Int32ColumnReader(it) => {
-                decode(it, rows, cells, |cell, it| write_integer(cell, (*it).into(), unit))
-            }
-            ColumnReader::Int64ColumnReader(it) if self.is_unsigned => {
-                decode(it, rows, cells, |cell, it| {
-                    write_integer(cell, it.cast_unsigned().into(), unit)
-                })
-            }
-            ColumnReader::Int64ColumnReader(it) => {
-                decode(it, rows, cells, |cell, it| write_integer(cell, (*it).into(), unit))
-            }
+            ColumnReader::BoolColumnReader(reader) => decode(reader, rows, cells, write_plain),
+            ColumnReader::FloatColumnReader(reader) => decode(reader, rows, cells, write_plain),
+            ColumnReader::DoubleColumnReader(reader) => decode(reader, rows, cells, write_plain),
+            ColumnReader::Int32ColumnReader(reader) => decode(reader, rows, cells, |cell, bits| {
+                let value = if is_unsigned { bits.cast_unsigned().into() } else { bits.into() };
+                write_integer(cell, value, unit)
+            }),
+            ColumnReader::Int64ColumnReader(reader) => decode(reader, rows, cells, |cell, bits| {
+                let value = if is_unsigned { bits.cast_unsigned().into() } else { bits.into() };
+                write_integer(cell, value, unit)
+            }),
             ColumnReader::Int96ColumnReader(it) => decode(it, rows, cells, |cell, it| {
                 write_integer(cell, legacy_time(it.data()), Unit::Time { unit_ns: 1, is_utc: true })
             }),
@@ -213,14 +200,14 @@ fn decode<T: DataType>(
     reader: &mut ColumnReaderImpl<T>,
     rows: usize,
     cells: &mut Cells,
-    write: impl Fn(&mut Vec<u8>, &T::T),
+    write: impl Fn(&mut Vec<u8>, T::T),
 ) -> Result<(), ParquetError> {
     let mut definitions = Vec::new();
     let mut repetitions = Vec::new();
     let mut values = Vec::new();
     let (.., count) =
         reader.read_records(rows, Some(&mut definitions), Some(&mut repetitions), &mut values)?;
-    let mut values = values.iter();
+    let mut values = values.into_iter();
     let mut cell = Vec::new();
     // The repetition level of a value is the number of lists that it continues. At 0, a row begins.
     let continued = |at: usize| repetitions.get(at).copied().unwrap_or(0);

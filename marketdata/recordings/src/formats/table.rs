@@ -92,15 +92,17 @@ impl Table {
         position: Option<usize>,
         parse: impl FnOnce(&[u8]) -> Result<T>,
     ) -> Result<T> {
-        parse(self.cell_at(position)).map_err(|error| {
-            let position = position.unwrap_or_default();
-            let name = match self.shape.columns.names.get(position) {
-                Some(name) if !name.is_empty() => shown(name.as_bytes()),
-                _ => format!("column {}", position + 1),
-            };
-            let cell = shown(self.cell_at(Some(position)));
-            anyhow!("{name} `{cell}`: {error}: {}", self.advice())
-        })
+        parse(self.cell_at(position)).map_err(|error| self.invalid_cell(position, &error))
+    }
+
+    fn invalid_cell(&self, position: Option<usize>, error: &anyhow::Error) -> anyhow::Error {
+        let position = position.unwrap_or_default();
+        let name = match self.shape.columns.names.get(position) {
+            Some(name) if !name.is_empty() => shown(name.as_bytes()),
+            _ => format!("column {}", position + 1),
+        };
+        let cell = shown(self.cell_at(Some(position)));
+        anyhow!("{name} `{cell}`: {error}: {}", self.advice())
     }
 
     pub(super) fn advice(&self) -> String {
