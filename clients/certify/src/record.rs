@@ -171,6 +171,11 @@ impl Request {
         self.params.get(name).map(String::as_str)
     }
 
+    /// Whether the parameter has this value, in any letter case.
+    pub(crate) fn has(&self, name: &str, value: &str) -> bool {
+        self.param(name).is_some_and(|own| own.eq_ignore_ascii_case(value))
+    }
+
     pub fn is_fix(&self) -> bool {
         self.params.contains_key("msgType")
     }
@@ -244,9 +249,9 @@ impl Request {
 
     /// Whether it places a futures order that can only reduce a position, which a closing one in hedge mode is.
     pub(crate) fn places_reduce_only_order(&self) -> bool {
-        let is = |name, value| self.param(name).is_some_and(|it| it.eq_ignore_ascii_case(value));
-        let closed_side = if is("side", "BUY") { "SHORT" } else { "LONG" };
-        self.places_order() && (is("reduceOnly", "true") || is("positionSide", closed_side))
+        let closed_side = if self.has("side", "BUY") { "SHORT" } else { "LONG" };
+        self.places_order()
+            && (self.has("reduceOnly", "true") || self.has("positionSide", closed_side))
     }
 
     pub fn is_signed(&self) -> bool {

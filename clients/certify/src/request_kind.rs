@@ -48,9 +48,7 @@ pub(crate) struct Target {
 impl Target {
     pub(crate) fn matches(&self, request: &Request) -> bool {
         request.method == self.method
-            && self.params.iter().all(|(name, value)| {
-                request.param(name).is_some_and(|it| it.eq_ignore_ascii_case(value))
-            })
+            && self.params.iter().all(|(name, value)| request.has(name, value))
     }
 }
 

@@ -150,6 +150,13 @@ pub(crate) fn price_of(value: &Value) -> Option<Price> {
     Price::parse(value.as_str()?).ok()
 }
 
+/// The sum of an asset's free and locked amounts in the balances of an account.
+pub(crate) fn balance_of(balances: &Value, asset: &str) -> Quantity {
+    let own = balances.as_array().into_iter().flatten().filter(|row| row["asset"] == asset);
+    let parts = own.flat_map(|row| [&row["free"], &row["locked"]]).filter_map(quantity_of);
+    Quantity(parts.map(|part| part.0).sum())
+}
+
 pub(crate) fn is_final(status: &str) -> bool {
     matches!(status, "FILLED" | "CANCELED" | "EXPIRED" | "EXPIRED_IN_MATCH" | "REJECTED")
 }

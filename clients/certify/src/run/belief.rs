@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::judge::{Belief, Check};
 use crate::positions;
-use crate::truth::{Order, Orders, quantity_of};
+use crate::truth::{Order, Orders, balance_of};
 
 /// Balances may differ by this many units of 10^-8, because bots calculate with floating-point numbers.
 const TOLERANCE: u64 = 10;
@@ -48,9 +48,7 @@ pub(super) fn compare(
         let Some(believed) = amount(believed) else {
             return unreadable(&format!("{believed} is not an amount"));
         };
-        let entry = balances.as_array().into_iter().flatten().find(|it| it["asset"] == **asset);
-        let parts = entry.into_iter().flat_map(|it| [&it["free"], &it["locked"]]);
-        let real = Quantity(parts.filter_map(quantity_of).map(|it| it.0).sum());
+        let real = balance_of(balances, asset);
         if believed.0.abs_diff(real.0) > TOLERANCE {
             let (asset, believed, real) = (one_line(asset, 20), decimal(believed), decimal(real));
             return Belief::Wrong(format!(

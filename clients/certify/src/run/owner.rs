@@ -10,7 +10,7 @@ use super::venue::BOT_ACCOUNTS;
 use crate::judge::InterventionKind;
 use crate::positions::{ONE_WAY, Position, PositionKey};
 use crate::text::{Millis, now};
-use crate::truth::{Order, quantity_of};
+use crate::truth::{Order, balance_of};
 
 impl Setup {
     fn owner_request(
@@ -76,11 +76,7 @@ impl Setup {
     fn base_balance(&self, key: &PositionKey) -> Result<Quantity> {
         let account =
             self.exchange.signed(self.observer.key(key.account)?, "GET", "/api/v3/account", &[])?;
-        let balances = account["balances"].as_array().into_iter().flatten();
-        let own = balances.filter(|balance| balance["asset"] == self.market.instrument.base);
-        let parts =
-            own.flat_map(|balance| [&balance["free"], &balance["locked"]]).filter_map(quantity_of);
-        Ok(Quantity(parts.map(|part| part.0).sum()))
+        Ok(balance_of(&account["balances"], &self.market.instrument.base))
     }
 
     /// Cancels a stop of the position, or else another exit.

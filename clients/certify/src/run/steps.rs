@@ -213,9 +213,6 @@ impl<'a> Steps<'a> {
             found.nth(nth - 1)
         };
         let request = |is_wanted: &dyn Fn(&Request) -> bool| nth_request(1, is_wanted);
-        let is = |request: &Request, name, value| {
-            request.param(name).is_some_and(|it| it.eq_ignore_ascii_case(value))
-        };
         Ok(match condition {
             Condition::Connected => request(&|_| true).map(|it| Trigger::at(it.time)),
             Condition::Ready if self.habits.orders == 0 => {
@@ -257,7 +254,7 @@ impl<'a> Steps<'a> {
                 None => request(&|it| it.cancels_order() || it.is(Method::CancelReplace)),
             },
             Condition::MarketBuy => request(&|it| {
-                it.places_order() && is(it, "type", "MARKET") && is(it, "side", "BUY")
+                it.places_order() && it.has("type", "MARKET") && it.has("side", "BUY")
             }),
             Condition::ReduceOnly => request(&Request::places_reduce_only_order),
             Condition::Rejected => {

@@ -27,6 +27,7 @@ use super::job::{Job, Plan, Role};
 use super::pace::Pace;
 use super::progress::RunProgress;
 use super::setup::Setup;
+use super::signals::{has_order, orders};
 use super::skipping::Skipping;
 use super::steps::Steps;
 use super::timing::Timing;
@@ -34,7 +35,6 @@ use crate::bot::{self, Output};
 use crate::clock;
 use crate::judge::{Belief, Check};
 use crate::options::ClockChoice;
-use crate::record::Kind;
 use crate::scenario::Action;
 use crate::simulation::{Simulation, Stops};
 use crate::text::{Millis, duration, now};
@@ -436,11 +436,8 @@ impl<'a> Trial<'a> {
     /// Fails if the bot sends all its orders to spot in a run for futures, or the reverse.
     fn ensure_right_api(&self) -> Result<()> {
         let is_futures = self.plan.options.futures;
-        let mut orders = self.setup.observer.record.iter().filter_map(|it| match &it.kind {
-            Kind::Request(request) => Some(request).filter(|it| it.places_order()),
-            _ => None,
-        });
-        if orders.clone().next().is_some() && orders.all(|it| it.api.is_some() != is_futures) {
+        let record = &self.setup.observer.record;
+        if has_order(record) && orders(record).all(|(_, order)| order.api.is_some() != is_futures) {
             match is_futures {
                 true => bail!("the bot trades spot: leave out --futures"),
                 false => bail!("the bot trades futures: add --futures"),
