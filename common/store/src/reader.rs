@@ -4,15 +4,19 @@
 //! at or above the limit, even if a frame length is visible there, because in measurements a batch that was
 //! read before it was published was nearly always torn. A reader that has the log's
 //! [frame cache](crate::cache) reads frames from the cache when it can.
+//!
+//! A frame is copied before it is checked and returned, because the writer may truncate the log at any time.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use crate::cache::{CacheReader, CopiedFrame, SegmentId};
 use crate::error::Error;
 use crate::frame::{FRAME_HEADER_LENGTH, Frame, FrameHeader, FrameKind, ParseOutcome, parse};
 use crate::map::Map;
+use crate::memory::Words;
 use crate::segment::{self, HeaderCheck, LogKind, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
 use crate::segment::{check_header, list};
 use crate::storage::Storage;
@@ -51,8 +55,9 @@ pub struct Reader {
     /// The end of what was read. Its checksum is known once a segment has been entered.
     tail: Tail,
     cache: Option<CacheReader>,
-    /// The frame in `buffer`, if the last frame accessed came from the cache.
+    /// Set if the last frame accessed came from the cache.
     copied: Option<CopiedFrame>,
+    /// Begins with the last frame accessed.
     buffer: Vec<u8>,
 }
 
@@ -63,7 +68,6 @@ struct MappedSegment {
     header: SegmentHeader,
     /// The file's usable size.
     size: usize,
-    verify: bool,
     offset: usize,
     /// The offset of the last frame read in this segment, if any.
     last: Option<usize>,
@@ -76,14 +80,40 @@ impl MappedSegment {
         if length < FRAME_HEADER_LENGTH {
             return true;
         }
-        self.map.bytes(self.offset, 4).is_none_or(|length| length == [0; 4])
+        self.length_and_checksum(self.offset).0 == 0
     }
 
     /// Whether the last frame read is still unchanged in the segment.
     fn still_has(&self, checksum: u32) -> bool {
-        let Some(last) = self.last else { return true };
-        let field = self.map.bytes(last.saturating_add(4), 4);
-        field.is_some_and(|field| field == checksum.to_le_bytes())
+        self.last.is_none_or(|last| {
+            last + FRAME_HEADER_LENGTH <= self.size && self.length_and_checksum(last).1 == checksum
+        })
+    }
+
+    /// The first two fields of the frame at an offset.
+    fn length_and_checksum(&self, offset: usize) -> (usize, u32) {
+        let word = u64::from_le(self.map.load(offset, Ordering::Acquire));
+        (word as u32 as usize, (word >> 32) as u32)
+    }
+
+    /// Copies the next frame to the start of `buffer` and returns its length. If it is longer than `allowed` or
+    /// than the rest of the segment, only its header counts. Without `with_payload` only the header is valid.
+    #[inline(never)]
+    fn copy_frame(&self, allowed: usize, with_payload: bool, buffer: &mut Vec<u8>) -> usize {
+        let available = allowed.min(self.size.saturating_sub(self.offset));
+        if available < FRAME_HEADER_LENGTH {
+            return 0;
+        }
+        let (mut length, _) = self.length_and_checksum(self.offset);
+        if !(FRAME_HEADER_LENGTH..=available).contains(&length) {
+            length = FRAME_HEADER_LENGTH;
+        }
+        if buffer.len() < length {
+            buffer.resize(length, 0);
+        }
+        let copied = if with_payload { length } else { FRAME_HEADER_LENGTH };
+        self.map.load_words(self.offset, &mut buffer[..copied]);
+        length
     }
 }
 
@@ -141,9 +171,6 @@ impl Reader {
     /// disk.
     pub fn follow(&mut self) {
         self.verify = false;
-        if let Some(segment) = &mut self.segment {
-            segment.verify = false;
-        }
     }
 
     /// Where the next frame begins.
@@ -173,8 +200,10 @@ impl Reader {
             return Ok(None);
         }
         let position = self.tail.position;
-        let header = self.peek(limit)?;
-        let payload = self.advance(&header);
+        let header = self.peek(limit, true)?;
+        self.advance(&header);
+        let payload =
+            self.buffer.get(FRAME_HEADER_LENGTH..header.length as usize).unwrap_or_default();
         Ok(Some(Frame { header, position, payload }))
     }
 
@@ -189,20 +218,20 @@ impl Reader {
 
     /// Returns the header of the next frame, which must exist because the reader is below the limit.
     #[inline]
-    fn peek(&mut self, limit: u64) -> Result<FrameHeader, Error> {
+    fn peek(&mut self, limit: u64, with_payload: bool) -> Result<FrameHeader, Error> {
         self.locate_next()?;
         let (tail, Some(segment)) = (self.tail, &self.segment) else {
             return Err(self.replaced());
         };
         let allowed = usize::try_from(limit.saturating_sub(tail.position)).unwrap_or(usize::MAX);
-        let there = segment.size.saturating_sub(segment.offset);
-        let bytes = match self.copied {
-            Some(copied) => &self.buffer[..allowed.min(copied.length)],
-            None => segment.map.bytes(segment.offset, allowed.min(there)).unwrap_or_default(),
+        let length = match self.copied {
+            Some(copied) => allowed.min(copied.length),
+            None => segment.copy_frame(allowed, with_payload, &mut self.buffer),
         };
+        let bytes = &self.buffer[..length];
         let is_trusted = self.copied.is_some()
             && self.cache.as_ref().is_some_and(|cache| cache.is_beside_writer);
-        let what = match parse(bytes, (segment.verify && !is_trusted).then_some(tail.seed())) {
+        let what = match parse(bytes, (self.verify && !is_trusted).then_some(tail.seed())) {
             ParseOutcome::Frame(header, _) => match tail.rejects(&header) {
                 None => return Ok(header),
                 Some(what) => what,
@@ -247,19 +276,13 @@ impl Reader {
         self.copied.is_some()
     }
 
-    /// Advances past the frame at the offset and returns its payload.
+    /// Advances past the frame at the offset.
     #[inline]
-    fn advance(&mut self, header: &FrameHeader) -> &[u8] {
+    fn advance(&mut self, header: &FrameHeader) {
         self.tail = self.tail.after(header);
-        let Some(segment) = &mut self.segment else { return &[] };
-        let length = header.length as usize;
-        let payload = segment.offset.saturating_add(FRAME_HEADER_LENGTH);
+        let Some(segment) = &mut self.segment else { return };
         segment.last = Some(segment.offset);
-        segment.offset = segment.offset.saturating_add(length);
-        if self.copied.is_some() {
-            return self.buffer.get(FRAME_HEADER_LENGTH..length).unwrap_or_default();
-        }
-        segment.map.bytes(payload, length.saturating_sub(FRAME_HEADER_LENGTH)).unwrap_or_default()
+        segment.offset = segment.offset.saturating_add(header.length as usize);
     }
 
     fn go_to_start(&mut self) -> Result<(), Error> {
@@ -275,7 +298,7 @@ impl Reader {
             None => self.nothing_below()?,
         }
         while self.tail.position < position && self.is_below(limit)? {
-            let header = self.peek(limit)?;
+            let header = self.peek(limit, self.verify)?;
             self.advance(&header);
         }
         match self.tail.position == position {
@@ -299,7 +322,7 @@ impl Reader {
     fn go_to_index(&mut self, index: u64, limit: u64) -> Result<(), Error> {
         self.go_to_segment_of(index, limit)?;
         while self.tail.index.saturating_add(1) < index && self.is_below(limit)? {
-            let header = self.peek(limit)?;
+            let header = self.peek(limit, self.verify)?;
             self.advance(&header);
         }
         Ok(())
@@ -308,7 +331,7 @@ impl Reader {
     fn go_to_sequence(&mut self, sequence: u64, limit: u64) -> Result<(), Error> {
         self.enter_before(sequence.max(1), limit)?;
         while self.is_below(limit)? {
-            let header = self.peek(limit)?;
+            let header = self.peek(limit, self.verify)?;
             if reaches(&header, sequence) {
                 break;
             }
@@ -425,15 +448,16 @@ impl Reader {
             return Err(Error::Truncated { file: path, length, expected });
         }
         let map = file.map().map_err(Error::io("map", &path))?;
-        let bytes = map.bytes(0, SEGMENT_HEADER_LENGTH).unwrap_or_default();
-        let header = match check_header(bytes, length, &path, self.kind, number)? {
+        let mut bytes = [0; SEGMENT_HEADER_LENGTH];
+        file.read_at(&mut bytes, 0).map_err(Error::io("read", &path))?;
+        let header = match check_header(&bytes, length, &path, self.kind, number)? {
             HeaderCheck::Good(header) => header,
             HeaderCheck::Damaged(what) => return Err(Error::corrupt(&path, 0, what)),
         };
         let size = usize::try_from(header.segment_bytes).unwrap_or(0).min(map.length());
-        let (verify, offset) = (self.verify, SEGMENT_HEADER_LENGTH);
+        let offset = SEGMENT_HEADER_LENGTH;
         self.tail = header.tail();
-        let entered = MappedSegment { map, path, header, size, verify, offset, last: None };
+        let entered = MappedSegment { map, path, header, size, offset, last: None };
         if let Some(left) = self.segment.replace(entered) {
             unmap::release(left.map);
         }

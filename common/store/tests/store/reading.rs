@@ -225,3 +225,16 @@ fn a_reader_begins_at_any_frame_by_index() {
     let mut behind = reader(&disk, ReadFrom::Index(99), ends[40]).unwrap();
     assert_eq!((next(&mut behind, ends[40]), behind.position()), (None, ends[40]));
 }
+
+#[test]
+fn a_frame_that_a_reader_holds_does_not_change_when_the_log_is_truncated() {
+    let disk = SimDisk::new();
+    let mut writer = open(&disk).unwrap().0;
+    writer.append(&meta(1), &[7; 64]);
+    let end = writer.write().unwrap();
+    let mut reader =
+        Reader::open(disk.shared(), folder(), LogKind::Events, ReadFrom::Start, end, true).unwrap();
+    let frame = reader.next(end).unwrap().unwrap();
+    writer.truncate(0).unwrap();
+    assert_eq!(frame.payload, [7; 64]);
+}
