@@ -20,6 +20,7 @@
 use std::io;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
+use crate::claim::{Claim, Role};
 use crate::frame::{FRAME_ALIGNMENT, FRAME_HEADER_LENGTH};
 use crate::map::{Map, MapMut};
 use crate::memory::{Memory, Words};
@@ -46,7 +47,7 @@ impl SegmentId {
     }
 }
 
-/// The writer's handle to the cache. Clones share the same memory.
+/// The writer's handle to the cache. Clones share the same memory, and only one writer at a time can open it.
 #[derive(Clone, Debug)]
 pub struct FrameCache(pub(crate) Ring<MapMut>);
 
@@ -54,6 +55,11 @@ impl FrameCache {
     /// Creates a cache that is private to this process. `capacity` must be a power of two.
     pub fn anonymous(capacity: usize) -> io::Result<FrameCache> {
         Ok(FrameCache(Ring::new(MapMut::anonymous(RING_OFFSET + capacity)?, capacity)))
+    }
+
+    /// Returns `None` if the cache has a writer.
+    pub(crate) fn claim(&self) -> Option<Claim> {
+        Claim::take(&self.0.memory, Role::Producer)
     }
 
     pub fn reader(&self) -> CacheReader {

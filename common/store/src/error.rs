@@ -69,6 +69,9 @@ pub enum Error {
     /// Another process holds the data folder. The pid is 0 if that process has not written it yet.
     #[error("{file} is held by {}; stop it first", lock_holder(*.pid))]
     Locked { file: PathBuf, pid: u32 },
+    /// This process has opened one end of a ring, or the writer of a frame cache, twice.
+    #[error("{file} is already open for this use in this process; close it first")]
+    AlreadyOpen { file: PathBuf },
     /// The requested frames were removed by retention. The reader can skip them and continue from here.
     #[error(
         "the log now begins at position {first_available}, sequence {first_sequence}; go on from \

@@ -59,6 +59,7 @@
 pub mod activity;
 mod bytes;
 pub mod cache;
+mod claim;
 pub mod descriptors;
 pub mod durable;
 pub mod error;

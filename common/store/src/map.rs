@@ -9,6 +9,7 @@
 
 use std::fs::File;
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering, fence};
 
@@ -44,6 +45,14 @@ pub struct Map {
 #[derive(Clone, Debug)]
 pub struct MapMut {
     memory: Arc<MmapRaw>,
+    id: MemoryId,
+}
+
+/// Equal for all maps of the same memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum MemoryId {
+    File { device: u64, inode: u64 },
+    Anonymous { address: usize },
 }
 
 impl Map {
@@ -97,13 +106,20 @@ impl MapMut {
     /// Maps a file for reading and writing, and prefaults its pages.
     pub fn of(file: &File) -> io::Result<MapMut> {
         let memory = MmapOptions::new().populate().map_raw(file)?;
-        Ok(MapMut { memory: Arc::new(memory) })
+        let metadata = file.metadata()?;
+        let id = MemoryId::File { device: metadata.dev(), inode: metadata.ino() };
+        Ok(MapMut { memory: Arc::new(memory), id })
     }
 
     /// Zeroed memory of this process.
     pub fn anonymous(length: usize) -> io::Result<MapMut> {
         let memory = MmapOptions::new().len(length.max(1)).map_anon()?;
-        Ok(MapMut { memory: Arc::new(MmapRaw::from(memory)) })
+        let id = MemoryId::Anonymous { address: memory.as_ptr().addr() };
+        Ok(MapMut { memory: Arc::new(MmapRaw::from(memory)), id })
+    }
+
+    pub(crate) fn id(&self) -> MemoryId {
+        self.id
     }
 
     /// Returns a read-only handle to the same memory.

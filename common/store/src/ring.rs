@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{Ordering, fence};
 
 use crate::bytes::{Fields, FieldsMut};
+use crate::claim::{Claim, Role};
 use crate::error::Error;
 use crate::frame::padded;
 use crate::map::MapMut;
@@ -78,7 +79,7 @@ fn ends<M: Memory>(
 ) -> Result<(Producer<M>, Consumer<M>), Error> {
     memory.store(DATA + capacity, END, Ordering::Relaxed);
     let ring = Ring { memory, capacity, path: path.to_owned() };
-    Ok((Producer::over(ring.clone())?, Consumer::over(ring)?))
+    Ok((Producer::over(ring.clone(), None)?, Consumer::over(ring, None)?))
 }
 
 /// The end that puts records in. There is one per ring at a time.
@@ -87,24 +88,28 @@ pub struct Producer<M = MapMut> {
     head: u64,
     /// The last `released` seen.
     released: u64,
+    /// `None` for a ring without a file, which nobody else can open.
+    _claim: Option<Claim>,
 }
 
 impl Producer {
     /// Creates a ring file, replacing any file of that name. The consumer opens it.
     pub fn create(path: &Path, capacity: usize) -> Result<Producer, Error> {
-        Producer::over(Ring::create(path, capacity)?)
+        Ring::create(path, capacity)?;
+        Producer::open(path)
     }
 
-    /// Opens a ring file to append after its last record.
+    /// Opens a ring file to append after its last record. Fails if it has a producer in this process.
     pub fn open(path: &Path) -> Result<Producer, Error> {
-        Producer::over(Ring::open(path)?)
+        let (ring, claim) = Ring::open(path, Role::Producer)?;
+        Producer::over(ring, Some(claim))
     }
 }
 
 impl<M: Memory> Producer<M> {
-    fn over(ring: Ring<M>) -> Result<Producer<M>, Error> {
+    fn over(ring: Ring<M>, claim: Option<Claim>) -> Result<Producer<M>, Error> {
         let (head, _, released) = ring.check_counters()?;
-        Ok(Producer { ring, head, released })
+        Ok(Producer { ring, head, released, _claim: claim })
     }
 
     /// Appends and publishes one record, or returns `Full` and changes nothing.
@@ -175,19 +180,23 @@ pub struct Consumer<M = MapMut> {
     ring: Ring<M>,
     taken: u64,
     released: u64,
+    /// `None` for a ring without a file, which nobody else can open.
+    _claim: Option<Claim>,
 }
 
 impl Consumer {
-    /// Opens a ring file at `released`, so uncommitted records are taken again.
+    /// Opens a ring file at `released`, so uncommitted records are taken again. Fails if it has a consumer in this
+    /// process.
     pub fn open(path: &Path) -> Result<Consumer, Error> {
-        Consumer::over(Ring::open(path)?)
+        let (ring, claim) = Ring::open(path, Role::Consumer)?;
+        Consumer::over(ring, Some(claim))
     }
 }
 
 impl<M: Memory> Consumer<M> {
-    fn over(ring: Ring<M>) -> Result<Consumer<M>, Error> {
+    fn over(ring: Ring<M>, claim: Option<Claim>) -> Result<Consumer<M>, Error> {
         let (_, _, released) = ring.check_counters()?;
-        Ok(Consumer { ring, taken: released, released })
+        Ok(Consumer { ring, taken: released, released, _claim: claim })
     }
 
     /// Takes up to `count` records, oldest first, and returns their number. They stay in the ring until
@@ -273,6 +282,11 @@ impl<M: Memory> Consumer<M> {
 
     /// Rewinds so that all unreleased records are taken again, after a leader change.
     pub fn rewind_to_released(&mut self) {
+        // From any other position, a header could reach past `head`, where the producer writes.
+        assert!(
+            self.released.is_multiple_of(RECORD_HEADER_LENGTH as u64),
+            "a release inside a record"
+        );
         self.taken = self.released;
         self.ring.memory.store(TAKEN, self.taken, Ordering::Release);
     }
@@ -342,7 +356,7 @@ const fn file_length(capacity: usize) -> usize {
 }
 
 impl Ring<MapMut> {
-    fn create(path: &Path, capacity: usize) -> Result<Ring<MapMut>, Error> {
+    fn create(path: &Path, capacity: usize) -> Result<(), Error> {
         check_capacity(capacity)?;
         let new = path.with_added_extension("new");
         // Removes a leftover of a process that crashed while creating the file.
@@ -353,11 +367,10 @@ impl Ring<MapMut> {
         FieldsMut::new(&mut header).put(MAGIC).u32(RING_FORMAT).u32(0).u64(capacity as u64);
         file.write_at(&header, 0).map_err(Error::io("write", &new))?;
         file.write_at(&MAGIC, (DATA + capacity) as u64).map_err(Error::io("write", &new))?;
-        Disk.rename(&new, path).map_err(Error::io("rename", &new))?;
-        Ring::open(path)
+        Disk.rename(&new, path).map_err(Error::io("rename", &new))
     }
 
-    fn open(path: &Path) -> Result<Ring<MapMut>, Error> {
+    fn open(path: &Path, role: Role) -> Result<(Ring<MapMut>, Claim), Error> {
         let file = Disk.open(path, true).map_err(Error::io("open", path))?;
         let length = file.length().map_err(Error::io("look at", path))?;
         let short = |expected| Error::Truncated { file: path.to_owned(), length, expected };
@@ -372,7 +385,9 @@ impl Ring<MapMut> {
         if memory.length() < file_length(capacity) {
             return Err(short(file_length(capacity) as u64));
         }
-        Ok(Ring { memory, capacity, path: path.to_owned() })
+        let claim = Claim::take(&memory, role)
+            .ok_or_else(|| Error::AlreadyOpen { file: path.to_owned() })?;
+        Ok((Ring { memory, capacity, path: path.to_owned() }, claim))
     }
 }
 
@@ -568,6 +583,7 @@ mod tests {
             let record = [&record_header(64, killed.head)[..], &[7; 64]].concat();
             killed.ring.memory.write(DATA + killed.head as usize, &record[..written]);
             assert_eq!(taken(&mut consumer), [b"whole"]);
+            drop(killed);
             Producer::open(&path).unwrap().push(b"next", Class::Order).unwrap();
             assert_eq!(taken(&mut consumer), [b"next"]);
         }
@@ -656,5 +672,32 @@ mod tests {
                 consumer.release(consumer.taken());
             }
         });
+    }
+
+    #[test]
+    fn a_ring_has_one_producer_and_one_consumer_under_any_name() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("ring");
+        let link = folder.path().join("link");
+        let producer = Producer::create(&path, 1024).unwrap();
+        let consumer = Consumer::open(&path).unwrap();
+        std::fs::hard_link(&path, &link).unwrap();
+        for name in [&path, &link] {
+            assert!(matches!(Producer::open(name), Err(Error::AlreadyOpen { .. })));
+            assert!(matches!(Consumer::open(name), Err(Error::AlreadyOpen { .. })));
+        }
+        drop(producer);
+        assert!(Producer::open(&path).is_ok() && Consumer::open(&path).is_err());
+        drop(consumer);
+        assert!(Consumer::open(&path).is_ok());
+    }
+
+    #[test]
+    fn a_consumer_does_not_rewind_into_a_record() {
+        let (mut producer, mut consumer) = anonymous(1024).unwrap();
+        producer.push(&[1; 16], Class::Order).unwrap();
+        taken(&mut consumer);
+        consumer.release(consumer.taken() - 1);
+        assert!(std::thread::spawn(move || consumer.rewind_to_released()).join().is_err());
     }
 }

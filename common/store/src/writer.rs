@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use crate::cache::{FrameCache, SegmentId};
+use crate::claim::Claim;
 use crate::error::Error;
 use crate::frame::{FRAME_HEADER_LENGTH, FrameHeader, FrameMeta, checksum, padded};
 use crate::map::MapMut;
@@ -62,6 +63,8 @@ pub struct Writer {
     rolling: Option<Spare>,
     syncing: Arc<SyncState>,
     behind: Option<Arc<WriteBehind>>,
+    /// On a write-through cache. That on a write-behind cache is in `behind`, which syncers keep alive.
+    _claim: Option<Claim>,
 }
 
 struct Roll {
@@ -104,6 +107,11 @@ impl Writer {
         options: LogOptions,
     ) -> Result<(Writer, Recovery), Error> {
         options.check()?;
+        let mut claim = None;
+        if let Caching::WriteThrough(cache) | Caching::WriteBehind(cache) = &options.caching {
+            let already_open = || Error::AlreadyOpen { file: directory.to_owned() };
+            claim = Some(cache.claim().ok_or_else(already_open)?);
+        }
         storage.create_directory(directory).map_err(Error::io("create", directory))?;
         let found = recovery::recover(storage.as_ref(), directory, &options)?;
         let spares = SpareMaker::start(&storage, directory, &options)?;
@@ -121,7 +129,9 @@ impl Writer {
         let payload_length_max =
             options.payload_length_max.min(room.saturating_sub(FRAME_HEADER_LENGTH));
         let behind = match &options.caching {
-            Caching::WriteBehind(cache) => Some(Arc::new(WriteBehind::new(cache.clone(), &last))),
+            Caching::WriteBehind(cache) => {
+                claim.take().map(|claim| Arc::new(WriteBehind::new(cache.clone(), claim, &last)))
+            }
             Caching::Off | Caching::WriteThrough(_) => None,
         };
         let syncing = SyncState::new(&storage, directory, &options, &last, behind.clone());
@@ -144,6 +154,7 @@ impl Writer {
             rolling: None,
             syncing: Arc::new(syncing),
             behind,
+            _claim: claim,
         };
         writer.reset_cache(&last);
         writer.set_tail(&last);
@@ -296,6 +307,12 @@ impl Writer {
     pub fn retire(&mut self, position: u64) -> Result<u64, Error> {
         let (storage, directory) = (self.storage.as_ref(), &self.directory);
         recovery::retire(storage, directory, self.options.kind, position)
+    }
+
+    /// Ends the writer as the death of its process would: frames that are only in the cache stay there.
+    #[cfg(feature = "testing")]
+    pub fn kill(self) {
+        self.syncing.stop_if_fatal(&Error::Stopped);
     }
 
     fn set_tail(&mut self, last: &LastSegment) {

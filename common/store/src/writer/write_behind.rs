@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::cache::{FrameCache, SegmentId};
+use crate::claim::Claim;
 use crate::error::Error;
 use crate::frame::{ParseOutcome, parse};
 use crate::recovery::{LastSegment, Recovery};
@@ -16,6 +17,7 @@ const PIECE_BYTES: usize = 512 << 10;
 /// Shared by the log's writer and whoever syncs the log.
 pub(super) struct WriteBehind {
     cache: FrameCache,
+    _claim: Claim,
     /// Locked while frames are stored, and while the cache is reset.
     target: Mutex<Target>,
 }
@@ -41,8 +43,8 @@ impl Target {
 
 impl WriteBehind {
     /// [`WriteBehind::continue_at`] must follow.
-    pub(super) fn new(cache: FrameCache, last: &LastSegment) -> WriteBehind {
-        WriteBehind { cache, target: Mutex::new(Target::of(last)) }
+    pub(super) fn new(cache: FrameCache, claim: Claim, last: &LastSegment) -> WriteBehind {
+        WriteBehind { cache, _claim: claim, target: Mutex::new(Target::of(last)) }
     }
 
     /// Continues the log at `last`. All cached frames must have been stored.

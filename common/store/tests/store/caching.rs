@@ -1,7 +1,5 @@
 //! Logs with a frame cache: readers get the same frames as without one, whatever happens to the writer.
 
-use std::mem::forget;
-
 use protocol::random::Random;
 use store::{
     Caching, Disk, Error, FrameCache, LogKind, LogOptions, ReadFrom, Reader, SimDisk, Writer,
@@ -62,7 +60,10 @@ fn readers_at_any_distance_get_every_frame_across_kills_and_full_disks() {
             let published = writer.write().unwrap();
             if random.chance(10, 100) {
                 restored += usize::from(cache.reader().stored() < published);
-                forget(std::mem::replace(&mut writer, open_with(&disk, &options).unwrap().0));
+                let stored = cache.reader().stored();
+                writer.kill();
+                assert_eq!(cache.reader().stored(), stored);
+                writer = open_with(&disk, &options).unwrap().0;
                 assert_eq!(writer.tail().position, published, "seed {seed}");
                 assert_eq!(read_all(disk.shared(), published).unwrap().len(), frames.len());
             }
@@ -124,7 +125,7 @@ fn a_cache_adds_nothing_to_an_older_copy_or_to_another_history() {
         write(&mut writer, &[2; 64]);
         writer.sync().unwrap();
         write(&mut writer, &[3; 64]);
-        forget(writer);
+        writer.kill();
         let expected = 1 + u64::from(other.is_some());
         assert_eq!(behind(&copy, &cache).tail().sequence, expected);
     }
@@ -155,4 +156,20 @@ fn a_reader_on_another_thread_gets_intact_frames_while_the_cache_wraps() {
             assert!(!is_over || reader.tail().sequence == FRAMES);
         }
     });
+}
+
+#[test]
+fn a_cache_has_one_writer_until_its_last_syncer_is_gone() {
+    let cache = cache();
+    let second = LogOptions { caching: Caching::WriteThrough(cache.clone()), ..options() };
+    let is_rejected =
+        || matches!(open_with(&SimDisk::new(), &second), Err(Error::AlreadyOpen { .. }));
+    let writer = behind(&SimDisk::new(), &cache);
+    assert!(is_rejected());
+    let syncer = writer.syncer();
+    drop(writer);
+    assert!(is_rejected());
+    drop(syncer);
+    let _writer = open_with(&SimDisk::new(), &second).unwrap();
+    assert!(is_rejected());
 }
