@@ -6,6 +6,7 @@
 //! ```
 //! Little endian. Log id, sequence and events hash are the fingerprint of the first snapshot that names the file. The
 //! header is zero until then. Only the saved views know where a block begins, and whose it is.
+#![allow(unsafe_code)]
 
 use std::fs;
 use std::io;
@@ -148,7 +149,9 @@ impl HistoryFile {
     /// The bytes must have been written.
     #[inline]
     pub(crate) fn bytes(&self, offset: u32, length: u32) -> &[u8] {
-        self.map.bytes(offset as usize, length as usize).unwrap_or_default()
+        // SAFETY: this crate asks only for blocks that it has read and checked. A file's one writer appends after
+        // them, and a copy replaces the file instead of its bytes.
+        unsafe { self.map.bytes(offset as usize, length as usize) }.unwrap_or_default()
     }
 
     /// Whether these bytes have this checksum. They are not read through the map, because a disk failure or a truncated

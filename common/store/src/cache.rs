@@ -16,6 +16,7 @@
 //!   overwritten or dropped, so a published frame that is not in the ring is in its file.
 //! - Readers never hold the writer up. They copy a frame and then check that `claimed` and `generation` still
 //!   allow it, as with a seqlock.
+#![allow(unsafe_code)]
 
 use std::io;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
@@ -244,8 +245,11 @@ impl<M: Memory> Ring<M> {
     /// Passes the oldest unstored frames and their position to `write`: `bytes` of them, rounded up to the end of
     /// a frame, or all if there are fewer. Returns the new `stored`.
     ///
-    /// Any thread may call it, but one at a time and never during a [reset](Ring::reset).
-    pub(crate) fn store<E>(
+    /// # Safety
+    ///
+    /// The ring must have one writer, and nothing else may move `stored` during the call: no other call of this, no
+    /// [reset](Ring::reset) and no [`Ring::mark_stored`].
+    pub(crate) unsafe fn store<E>(
         &self,
         bytes: usize,
         mut write: impl FnMut(u64, &[u8]) -> Result<(), E>,
@@ -260,7 +264,8 @@ impl<M: Memory> Ring<M> {
         let wrapped = (from + before_wrap as u64, RING_OFFSET, length - before_wrap);
         for (position, offset, length) in [(from, offset, before_wrap), wrapped] {
             if length > 0 {
-                self.memory.read(offset, length, |bytes| write(position, bytes))?;
+                // SAFETY: `put` overwrites only stored frames, and the caller keeps `stored` below these.
+                unsafe { self.memory.read(offset, length, |bytes| write(position, bytes)) }?;
             }
         }
         self.memory.store(STORED, end, Release);
@@ -298,7 +303,8 @@ mod model_tests {
             file.write(position as usize, bytes);
             Ok::<(), Infallible>(())
         };
-        ring.store(FRAME, write).unwrap();
+        // SAFETY: the model panics at a conflict.
+        unsafe { ring.store(FRAME, write) }.unwrap();
     }
 
     /// Loom panics if the file is read before its write is visible.

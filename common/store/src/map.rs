@@ -1,10 +1,17 @@
 //! The one module that maps memory: files read by many processes, rings and cursors shared with
 //! them.
 //!
-//! No code here holds a reference to bytes that another thread or process may be writing. Cursors ensure
-//! this: a writer writes only at or above its cursor, a reader reads only below it, and the cursor advances
-//! with a release store after the bytes are written. Where a reader and a writer may overlap, as in the
-//! frame cache, both copy atomic words.
+//! Atomic words are safe to use. Plain bytes are `unsafe`, and their users rule out a concurrent write:
+//!
+//! | memory | why nobody writes what is borrowed |
+//! |---|---|
+//! | ring | it has one producer and one consumer, and its counters keep them apart |
+//! | frame cache | it has one writer, and readers copy atomic words |
+//! | segment | nothing is borrowed: readers copy atomic words |
+//! | snapshot, history file | bytes are written once, before they are read |
+//!
+//! As with any mapped file, this cannot cover writes that go to the file directly, or that come from a process
+//! which ignores the folder's locks.
 #![allow(unsafe_code)]
 
 use std::fs::File;
@@ -57,7 +64,7 @@ pub(crate) enum MemoryId {
 
 impl Map {
     /// Maps a file read-only, at its current length.
-    pub fn of(file: &File) -> io::Result<Map> {
+    pub(crate) fn of(file: &File) -> io::Result<Map> {
         let memory = MmapOptions::new().map_raw_read_only(file)?;
         Ok(Map { memory: Arc::new(memory) })
     }
@@ -80,10 +87,13 @@ impl Map {
 
     /// Some bytes of the map; `None` beyond its end.
     ///
-    /// The caller must only request bytes below a published cursor.
+    /// # Safety
+    ///
+    /// The file must have these bytes, and nobody may write them while the slice lives.
     #[inline]
-    pub fn bytes(&self, offset: usize, length: usize) -> Option<&[u8]> {
-        slice(&self.memory, offset, length)
+    pub unsafe fn bytes(&self, offset: usize, length: usize) -> Option<&[u8]> {
+        // SAFETY: the caller keeps the same contract.
+        unsafe { slice(&self.memory, offset, length) }
     }
 }
 
@@ -104,7 +114,7 @@ impl Words for Map {
 
 impl MapMut {
     /// Maps a file for reading and writing, and prefaults its pages.
-    pub fn of(file: &File) -> io::Result<MapMut> {
+    pub(crate) fn of(file: &File) -> io::Result<MapMut> {
         let memory = MmapOptions::new().populate().map_raw(file)?;
         let metadata = file.metadata()?;
         let id = MemoryId::File { device: metadata.dev(), inode: metadata.ino() };
@@ -112,7 +122,7 @@ impl MapMut {
     }
 
     /// Zeroed memory of this process.
-    pub fn anonymous(length: usize) -> io::Result<MapMut> {
+    pub(crate) fn anonymous(length: usize) -> io::Result<MapMut> {
         let memory = MmapOptions::new().len(length.max(1)).map_anon()?;
         let id = MemoryId::Anonymous { address: memory.as_ptr().addr() };
         Ok(MapMut { memory: Arc::new(MmapRaw::from(memory)), id })
@@ -123,7 +133,7 @@ impl MapMut {
     }
 
     /// Returns a read-only handle to the same memory.
-    pub fn share(&self) -> Map {
+    pub(crate) fn share(&self) -> Map {
         Map { memory: Arc::clone(&self.memory) }
     }
 
@@ -131,30 +141,13 @@ impl MapMut {
         self.memory.len()
     }
 
-    /// Some bytes of the map; `None` beyond its end. The caller is the only one who writes them.
-    #[inline]
-    pub(crate) fn bytes(&self, offset: usize, length: usize) -> Option<&[u8]> {
-        slice(&self.memory, offset, length)
-    }
-
-    /// Copies `bytes` to `offset`. Panics if they do not fit.
+    /// Returns the first half of the word at `offset`.
     ///
-    /// The caller must be the only writer, and no reader may read these bytes before a cursor passes them.
+    /// # Safety
+    ///
+    /// The word must never be accessed as 64 bits.
     #[inline]
-    pub(crate) fn write(&self, offset: usize, bytes: &[u8]) {
-        let end = offset.checked_add(bytes.len());
-        assert!(end.is_some_and(|end| end <= self.memory.len()), "write beyond the end of a map");
-        // SAFETY: the range is inside the map (asserted above), which lives as long as `self`. The
-        // one writer and the cursors (see the module) keep others from reading or writing it now.
-        unsafe {
-            let to = self.memory.as_mut_ptr().add(offset);
-            std::ptr::copy_nonoverlapping(bytes.as_ptr(), to, bytes.len());
-        }
-    }
-
-    /// Returns the first half of the word at `offset`. The word must never be accessed as 64 bits.
-    #[inline]
-    pub(crate) fn half_word(&self, offset: usize) -> &AtomicU32 {
+    pub(crate) unsafe fn half_word(&self, offset: usize) -> &AtomicU32 {
         // SAFETY: the four bytes lie inside an aligned word of the map and live as long as it does. Every
         // process accesses them atomically and with this size alone (the caller's promise).
         unsafe { AtomicU32::from_ptr(self.word(offset).as_ptr().cast()) }
@@ -194,24 +187,33 @@ impl Memory for MapMut {
     }
 
     #[inline]
-    fn write(&self, offset: usize, bytes: &[u8]) {
-        MapMut::write(self, offset, bytes);
+    unsafe fn write(&self, offset: usize, bytes: &[u8]) {
+        let end = offset.checked_add(bytes.len());
+        assert!(end.is_some_and(|end| end <= self.memory.len()), "write beyond the end of a map");
+        // SAFETY: the range is inside the map (asserted above), and the caller keeps others out of it.
+        unsafe {
+            let to = self.memory.as_mut_ptr().add(offset);
+            std::ptr::copy_nonoverlapping(bytes.as_ptr(), to, bytes.len());
+        }
     }
 
     #[inline]
-    fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R {
-        read(self.bytes(offset, length).unwrap_or_default())
+    unsafe fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R {
+        // SAFETY: the caller keeps writers out until `read` returns.
+        read(unsafe { slice(&self.memory, offset, length) }.unwrap_or_default())
     }
 }
 
+/// # Safety
+///
+/// As for [`Map::bytes`].
 #[inline]
-fn slice(memory: &MmapRaw, offset: usize, length: usize) -> Option<&[u8]> {
+unsafe fn slice(memory: &MmapRaw, offset: usize, length: usize) -> Option<&[u8]> {
     let end = offset.checked_add(length)?;
     if end > memory.len() {
         return None;
     }
-    // SAFETY: the range is inside the map, which lives as long as the reference. Nobody writes it
-    // meanwhile: callers ask for bytes below a cursor only, writers write above it (see the module).
+    // SAFETY: the range is inside the map, which lives as long as the reference. The caller keeps writers out.
     Some(unsafe { std::slice::from_raw_parts(memory.as_ptr().add(offset), length) })
 }
 
@@ -229,6 +231,6 @@ fn words(memory: &MmapRaw, offset: usize, count: usize) -> &[AtomicU64] {
     let is_inside = memory.len().checked_sub(offset).is_some_and(|left| count <= left / 8);
     assert!(is_inside && offset.is_multiple_of(8), "words outside of a map, or not aligned");
     // SAFETY: the words are inside the map and aligned (maps begin at a page), and live as long as
-    // the reference. Every process writes them as atomic words only.
+    // the reference. The contracts of the plain accesses rule out a conflict with them.
     unsafe { std::slice::from_raw_parts(memory.as_ptr().add(offset).cast::<AtomicU64>(), count) }
 }

@@ -1,5 +1,6 @@
 //! The shared memory interface of rings, cursors and stage times. In production it is a mapped file and under
 //! loom a model, so loom checks the same code that runs.
+#![allow(unsafe_code)]
 
 use std::sync::atomic::Ordering;
 
@@ -23,11 +24,16 @@ pub trait Memory: Words + Clone {
     /// Writes `bytes` with relaxed stores of 64-bit words, which another thread may be loading.
     fn store_words(&self, offset: usize, bytes: &[u8]);
 
-    /// The caller must be the only writer, and nobody may read these bytes before an atomic word publishes them.
-    fn write(&self, offset: usize, bytes: &[u8]);
+    /// # Safety
+    ///
+    /// Nobody may borrow these bytes, or access them through this map or its clones, until an atomic word or a lock
+    /// publishes them.
+    unsafe fn write(&self, offset: usize, bytes: &[u8]);
 
-    /// The caller must know from an atomic word that nobody is writing these bytes.
-    fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R;
+    /// # Safety
+    ///
+    /// Nobody may write these bytes until `read` returns.
+    unsafe fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R;
 }
 
 #[cfg(all(test, loom))]
@@ -56,6 +62,25 @@ pub(crate) mod model {
                 words: (0..length / 8).map(|_| AtomicU64::new(0)).collect(),
                 bytes: Arc::new(Mutex::new((vec![0; length], cells))),
             }
+        }
+
+        pub(crate) fn write(&self, offset: usize, new: &[u8]) {
+            let (bytes, cells) = &mut *self.bytes.lock().unwrap();
+            cells[offset / CELL..][..new.len().div_ceil(CELL)]
+                .iter()
+                .for_each(|it| it.with_mut(drop));
+            bytes[offset..][..new.len()].copy_from_slice(new);
+        }
+
+        pub(crate) fn read<R>(
+            &self,
+            offset: usize,
+            length: usize,
+            read: impl FnOnce(&[u8]) -> R,
+        ) -> R {
+            let (bytes, cells) = &*self.bytes.lock().unwrap();
+            cells[offset / CELL..][..length.div_ceil(CELL)].iter().for_each(|it| it.with(drop));
+            read(&bytes[offset..][..length])
         }
     }
 
@@ -88,18 +113,12 @@ pub(crate) mod model {
             }
         }
 
-        fn write(&self, offset: usize, new: &[u8]) {
-            let (bytes, cells) = &mut *self.bytes.lock().unwrap();
-            cells[offset / CELL..][..new.len().div_ceil(CELL)]
-                .iter()
-                .for_each(|it| it.with_mut(drop));
-            bytes[offset..][..new.len()].copy_from_slice(new);
+        unsafe fn write(&self, offset: usize, bytes: &[u8]) {
+            Model::write(self, offset, bytes);
         }
 
-        fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R {
-            let (bytes, cells) = &*self.bytes.lock().unwrap();
-            cells[offset / CELL..][..length.div_ceil(CELL)].iter().for_each(|it| it.with(drop));
-            read(&bytes[offset..][..length])
+        unsafe fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R {
+            Model::read(self, offset, length, read)
         }
     }
 

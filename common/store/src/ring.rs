@@ -7,6 +7,7 @@
 //!
 //! `head` moves only when a record is complete, so nobody reads what a killed producer left half written. A record
 //! and its header take at most a quarter of the capacity.
+#![allow(unsafe_code)]
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{Ordering, fence};
@@ -127,12 +128,16 @@ impl<M: Memory> Producer<M> {
             return Err(Full);
         }
         if skipped > 0 {
-            self.ring.memory.write(DATA + offset, &record_header(WRAP, self.head));
+            // SAFETY: this is the only producer, and `has_room` has shown that these bytes are released.
+            unsafe { self.ring.memory.write(DATA + offset, &record_header(WRAP, self.head)) };
             self.head += skipped as u64;
         }
         let offset = self.ring.offset(self.head);
-        self.ring.memory.write(DATA + offset, &record_header(bytes.len() as u32, self.head));
-        self.ring.memory.write(DATA + offset + RECORD_HEADER_LENGTH, bytes);
+        // SAFETY: as above. The consumer reads them only after the store of `HEAD`.
+        unsafe {
+            self.ring.memory.write(DATA + offset, &record_header(bytes.len() as u32, self.head));
+            self.ring.memory.write(DATA + offset + RECORD_HEADER_LENGTH, bytes);
+        }
         self.head += length as u64;
         // Publishes the bytes above.
         self.ring.memory.store(HEAD, self.head, Ordering::Release);
@@ -231,10 +236,13 @@ impl<M: Memory> Consumer<M> {
     fn take_one(&mut self, head: u64, take: &mut impl FnMut(&[u8])) -> Result<bool, Error> {
         let offset = self.ring.offset(self.taken);
         let left = self.ring.capacity - offset;
-        let header = self.ring.memory.read(DATA + offset, RECORD_HEADER_LENGTH, |bytes| {
+        let parse = |bytes: &[u8]| {
             let mut fields = Fields::new(bytes);
             Some((fields.u32()?, fields.u32()?, fields.u64()?))
-        });
+        };
+        // SAFETY: the producer writes nothing between `released` and `head`, and only this consumer releases.
+        // `taken` is below `head`, and both are multiples of the header's length.
+        let header = unsafe { self.ring.memory.read(DATA + offset, RECORD_HEADER_LENGTH, parse) };
         let Some((length, 0, position)) = header else {
             return Err(self.corrupt("a record has no header"));
         };
@@ -250,7 +258,9 @@ impl<M: Memory> Consumer<M> {
             return Err(self.corrupt("a record extends past the head"));
         }
         if length != WRAP {
-            self.ring.memory.read(DATA + offset + RECORD_HEADER_LENGTH, length as usize, take);
+            let start = DATA + offset + RECORD_HEADER_LENGTH;
+            // SAFETY: as above; the record ends at or below `head`.
+            unsafe { self.ring.memory.read(start, length as usize, take) };
         }
         self.taken = end;
         Ok(length != WRAP)
@@ -581,7 +591,8 @@ mod tests {
             let mut consumer = Consumer::open(&path).unwrap();
             killed.push(b"whole", Class::Order).unwrap();
             let record = [&record_header(64, killed.head)[..], &[7; 64]].concat();
-            killed.ring.memory.write(DATA + killed.head as usize, &record[..written]);
+            // SAFETY: this is the only producer, and these bytes are above its head.
+            unsafe { killed.ring.memory.write(DATA + killed.head as usize, &record[..written]) };
             assert_eq!(taken(&mut consumer), [b"whole"]);
             drop(killed);
             Producer::open(&path).unwrap().push(b"next", Class::Order).unwrap();

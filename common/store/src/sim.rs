@@ -4,6 +4,10 @@
 //! be after a power failure. Everything synced survives. Of the later writes, any subset of 512-byte sectors
 //! survives, each in any of its later versions. Of the later creations, renames and unlinks, any subset
 //! survives. A seed decides all of this.
+//!
+//! All maps of a file have one address here. So a test must not read above a published cursor while another thread
+//! writes.
+#![allow(unsafe_code)]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -13,6 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use protocol::random::Random;
 
 use crate::map::{Map, MapMut};
+use crate::memory::Memory;
 use crate::storage::{Storage, StorageFile};
 
 /// The unit that a disk writes atomically.
@@ -167,14 +172,14 @@ impl SimDisk {
     pub fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
         let inner = self.lock();
         let id = inner.find(path)?;
-        Ok(inner.file(id)?.visible().to_vec())
+        Ok(inner.file(id)?.visible())
     }
 
     /// Corrupts a file directly and durably, for example by flipping bits, truncating or overwriting.
     pub fn damage(&self, path: &Path, change: impl FnOnce(&mut Vec<u8>)) -> io::Result<()> {
         let mut inner = self.lock();
         let id = inner.find(path)?;
-        let mut bytes = inner.file(id)?.visible().to_vec();
+        let mut bytes = inner.file(id)?.visible();
         change(&mut bytes);
         inner.files.insert(id, SimFile::of(bytes)?);
         Ok(())
@@ -262,17 +267,24 @@ fn any_percent(random: &mut Random) -> u64 {
 impl SimFile {
     fn of(bytes: Vec<u8>) -> io::Result<SimFile> {
         let content = MapMut::anonymous(bytes.len())?;
-        content.write(0, &bytes);
+        // SAFETY: nobody else has this memory yet.
+        unsafe { content.write(0, &bytes) };
         let (length, synced) = (bytes.len(), bytes);
         Ok(SimFile { content, length, synced, ever_synced: true, unsynced: Vec::new() })
     }
 
-    fn visible(&self) -> &[u8] {
-        self.content.bytes(0, self.length).unwrap_or_default()
+    fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R {
+        // SAFETY: the disk is locked, and a writer with a map stays above the cursor (see the module).
+        unsafe { self.content.read(offset, length, read) }
+    }
+
+    fn visible(&self) -> Vec<u8> {
+        self.read(0, self.length, <[u8]>::to_vec)
     }
 
     fn write(&mut self, bytes: &[u8], offset: usize) {
-        self.content.write(offset, bytes);
+        // SAFETY: the disk is locked, and readers on other threads stay below the cursor (see the module).
+        unsafe { self.content.write(offset, bytes) };
         self.unsynced.push((offset, bytes.to_vec()));
     }
 
@@ -428,11 +440,12 @@ impl StorageFile for SimHandle {
 
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<()> {
         let inner = self.disk.lock();
-        let visible = inner.file(self.id)?.visible();
+        let file = inner.file(self.id)?;
         let start = usize::try_from(offset).unwrap_or(usize::MAX);
-        let end = start.saturating_add(bytes.len());
-        let found = visible.get(start..end).ok_or(io::ErrorKind::UnexpectedEof)?;
-        bytes.copy_from_slice(found);
+        if start.saturating_add(bytes.len()) > file.length {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        file.read(start, bytes.len(), |found| bytes.copy_from_slice(found));
         Ok(())
     }
 

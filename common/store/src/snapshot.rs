@@ -1,5 +1,6 @@
 //! Snapshot files: an opaque payload and the log position at which it was taken. A snapshot appears under its
 //! name only when it is complete.
+#![allow(unsafe_code)]
 
 use std::io;
 use std::ops::Deref;
@@ -80,7 +81,8 @@ impl Deref for Payload {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
-        self.map.bytes(SNAPSHOT_HEADER_LENGTH, self.length).unwrap_or_default()
+        // SAFETY: `Snapshots::read` has checked the length. A snapshot is replaced by a rename, never in place.
+        unsafe { self.map.bytes(SNAPSHOT_HEADER_LENGTH, self.length) }.unwrap_or_default()
     }
 }
 

@@ -46,7 +46,7 @@ pub struct BatchTimes<const N: usize> {
 
 impl<const N: usize, M: Memory> Times<N, M> {
     /// Uses the [`TIMES_BYTES`] bytes from `offset` on.
-    pub fn at(memory: M, offset: usize) -> Times<N, M> {
+    pub(crate) fn at(memory: M, offset: usize) -> Times<N, M> {
         const { assert!(16 + 8 * N <= BATCH_BYTES) };
         Times { memory, offset, near: AtomicU64::new(0) }
     }

@@ -4,6 +4,7 @@
 //! `write` writes the batch with one `pwrite` per segment. `sync`, or a [`Syncer`] on another thread, makes
 //! it durable. Roll-over happens in `write`: if it fails for lack of space, the batch is kept and `write`
 //! can be called again. With [`Caching`] the batch also goes into the frame cache, or at first only there.
+#![allow(unsafe_code)]
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -15,6 +16,7 @@ use crate::claim::Claim;
 use crate::error::Error;
 use crate::frame::{FRAME_HEADER_LENGTH, FrameHeader, FrameMeta, checksum, padded};
 use crate::map::MapMut;
+use crate::memory::Memory;
 use crate::recovery::{self, LastSegment, Recovery};
 use crate::segment::{self, SEGMENT_HEADER_LENGTH};
 use crate::segment::{SegmentHeader, Tail};
@@ -84,7 +86,8 @@ struct CurrentSegment {
 impl CurrentSegment {
     fn put(&mut self, bytes: &[u8]) -> Result<(), Error> {
         match &self.map {
-            Some(map) => map.write(self.offset as usize, bytes),
+            // SAFETY: only this writer has this map, and nobody borrows the bytes of a segment.
+            Some(map) => unsafe { map.write(self.offset as usize, bytes) },
             None => {
                 let file = &self.file;
                 let written = file.file.write_at(bytes, self.offset);
@@ -493,7 +496,7 @@ fn name_spare(
     let path = segment::path(directory, header.kind, header.number);
     let bytes = header.to_bytes();
     match &spare.map {
-        Some(map) => map.write(0, &bytes),
+        Some(map) => map.store_words(0, &bytes),
         None => spare.file.write_at(&bytes, 0).map_err(Error::io("write", &from))?,
     }
     if durably == HeaderSync::AtOnce {

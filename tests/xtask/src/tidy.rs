@@ -8,10 +8,19 @@ use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// The modules that may use `unsafe`: the one that maps memory, the two that prefetch cache lines, and the
-/// one that configures the C library's name lookup.
+/// The modules that may use `unsafe`: those that access mapped memory as plain bytes, the two that prefetch cache
+/// lines, and the calls of the operating system.
 const UNSAFE_ALLOWED: &[&str] = &[
+    "common/history-files/src/file.rs",
+    "common/store/src/cache.rs",
     "common/store/src/map.rs",
+    "common/store/src/memory.rs",
+    "common/store/src/ring.rs",
+    "common/store/src/runtime/control_block.rs",
+    "common/store/src/sim.rs",
+    "common/store/src/snapshot.rs",
+    "common/store/src/writer.rs",
+    "common/store/src/writer/write_behind.rs",
     "engine/src/prefetch.rs",
     "gateway/accounts/src/prefetch.rs",
     "common/platform/",

@@ -5,10 +5,11 @@
 //!   | header | node sleeps | sleepers | rings | starts | is open | disk | snapshot | durability | market | history | fenced |
 //! ```
 //! `sleepers` and `rings` have a bit for each slot.
+#![allow(unsafe_code)]
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{Ordering, fence};
+use std::sync::atomic::{AtomicU32, Ordering, fence};
 use std::time::Duration;
 
 use platform::wake::Parker;
@@ -85,15 +86,21 @@ impl ControlBlock {
         self.map.word(RINGS).fetch_and(!(1 << slot), Ordering::AcqRel);
     }
 
+    #[inline]
+    fn node_sleeps(&self) -> &AtomicU32 {
+        // SAFETY: this is the only use of that word.
+        unsafe { self.map.half_word(NODE_SLEEPS) }
+    }
+
     /// Parks the node for at most `longest`, unless `has_work` reports that work has arrived in the meantime.
     pub fn park_node(&self, has_work: impl FnOnce() -> bool, longest: Duration) {
-        self.parker.park(self.map.half_word(NODE_SLEEPS), has_work, longest);
+        self.parker.park(self.node_sleeps(), has_work, longest);
     }
 
     /// Wakes the node after a push. Costs only a fence and a load unless the node is asleep.
     #[inline]
     pub fn wake_node(&self) {
-        self.parker.unpark(self.map.half_word(NODE_SLEEPS));
+        self.parker.unpark(self.node_sleeps());
     }
 
     /// Marks the producer in this slot as about to sleep. It must check for new events once more afterwards.

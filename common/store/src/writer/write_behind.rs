@@ -1,4 +1,5 @@
 //! Writes frames from the [cache](crate::cache) into their segment, later and in large pieces.
+#![allow(unsafe_code)]
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -84,7 +85,8 @@ impl WriteBehind {
             if ring.stored() >= position.min(ring.written()) {
                 return Ok(());
             }
-            ring.store(PIECE_BYTES, |position, bytes| target.write(position, bytes))?;
+            // SAFETY: the claim excludes other writers, and this one moves `stored` only with `target` locked.
+            unsafe { ring.store(PIECE_BYTES, |position, bytes| target.write(position, bytes)) }?;
         }
     }
 
