@@ -77,6 +77,10 @@ impl Storage for MonitoredStorage {
         Ok(self.wrap(path, self.storage.create(path, length)?, true))
     }
 
+    fn create_public(&self, path: &Path, length: u64) -> io::Result<Arc<dyn StorageFile>> {
+        Ok(self.wrap(path, self.storage.create_public(path, length)?, true))
+    }
+
     fn open(&self, path: &Path, write: bool) -> io::Result<Arc<dyn StorageFile>> {
         Ok(self.wrap(path, self.storage.open(path, write)?, false))
     }

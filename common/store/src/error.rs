@@ -120,6 +120,16 @@ impl Error {
         Error::Corrupt { file: file.to_owned(), offset, what }
     }
 
+    /// The operating system's error, for a caller that names the file itself.
+    pub(crate) fn into_io(self) -> io::Error {
+        match self {
+            Error::Io { source, .. }
+            | Error::NoSpace { source, .. }
+            | Error::SyncFailed { source, .. } => source,
+            other => io::Error::other(other),
+        }
+    }
+
     /// True when the same call may succeed later with nothing lost.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Error::NoSpace { .. })

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::bytes::{Fields, FieldsMut, seal, sealed};
 use crate::error::Error;
+use crate::replace::Replacement;
 use crate::segment::Identity;
 use crate::storage::{Storage, StorageFile};
 
@@ -97,23 +98,16 @@ impl<F: Facts> FactsFile<F> {
         facts: &F,
     ) -> Result<FactsFile<F>, Error> {
         let path = directory.join(F::NAME);
-        let new = directory.join(format!("{}.new", F::NAME));
         storage.create_directory(directory).map_err(Error::io("create", directory))?;
         if Self::exists(storage, directory)? {
             let source = std::io::ErrorKind::AlreadyExists.into();
             return Err(Error::Io { action: "create", file: path, source });
         }
-        // Removes a leftover of an interrupted start.
-        let _ = storage.unlink(&new);
-        let length = 2 * FACTS_LENGTH as u64;
-        let file = storage.create(&new, length).map_err(Error::io("create", &new))?;
-        let mut slots =
-            FactsFile { file, path: new.clone(), facts: *facts, generation: 0, stopped: false };
-        slots.store(facts)?;
-        storage.rename(&new, &path).map_err(Error::io("rename", &new))?;
-        storage.sync_directory(directory).map_err(Error::sync(directory))?;
-        slots.path = path;
-        Ok(slots)
+        let generation = 1;
+        let file = Replacement::of(&path).replace(storage, 2 * FACTS_LENGTH as u64, |file| {
+            file.write_at(&encode(facts, generation), offset_of(generation))
+        })?;
+        Ok(FactsFile { file, path, facts: *facts, generation, stopped: false })
     }
 
     /// Whether the folder has the file.
@@ -190,8 +184,7 @@ impl<F: Facts> FactsFile<F> {
         self.stopped = true;
         let generation = self.generation.saturating_add(1);
         let copy = encode(facts, generation);
-        let offset = (generation % 2) * FACTS_LENGTH as u64;
-        self.file.write_at(&copy, offset).map_err(Error::io("write", &self.path))?;
+        self.file.write_at(&copy, offset_of(generation)).map_err(Error::io("write", &self.path))?;
         if durably {
             self.file.sync_data().map_err(Error::sync(&self.path))?;
         }
@@ -200,6 +193,10 @@ impl<F: Facts> FactsFile<F> {
         self.facts = *facts;
         Ok(())
     }
+}
+
+fn offset_of(generation: u64) -> u64 {
+    (generation % 2) * FACTS_LENGTH as u64
 }
 
 /// Encodes one copy. Little endian; the generation decides which copy is newer.

@@ -42,6 +42,7 @@
 //! | [`mod@inspect`] | inspection and verification of a log folder |
 //! | [`lock`] | one writer per data folder |
 //! | [`storage`] | the file operations that all of it uses; [`sim`] cuts the power in tests |
+//! | [`Replacement`] | replaces a file atomically and durably |
 //! | [`activity`] | notices a disk that hangs |
 //! | [`descriptors`] | a reserve of file descriptors |
 //! | [`memory`] | the shared memory interface of rings and cursors, and its loom model |
@@ -74,6 +75,7 @@ mod memory;
 pub mod options;
 pub mod reader;
 pub mod recovery;
+mod replace;
 pub mod reporters;
 pub mod ring;
 pub mod runtime;
@@ -97,6 +99,7 @@ pub use lock::Lock;
 pub use options::{Backing, Caching, LogOptions, Spares};
 pub use reader::{Cursor, ReadFrom, Reader};
 pub use recovery::{Recovery, retire};
+pub use replace::Replacement;
 pub use reporters::{Reporter, ReporterPosition};
 pub use ring::{Class, Consumer, Full, Producer};
 pub use runtime::{CursorKind, Cursors, CursorsReader, ReaderSlot, ReaderSlots, Runtime};

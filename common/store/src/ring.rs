@@ -18,6 +18,7 @@ use crate::error::Error;
 use crate::frame::padded;
 use crate::map::MapMut;
 use crate::memory::Memory;
+use crate::replace::Replacement;
 use crate::storage::{Disk, Storage};
 
 /// The length of a record's header.
@@ -368,16 +369,13 @@ const fn file_length(capacity: usize) -> usize {
 impl Ring<MapMut> {
     fn create(path: &Path, capacity: usize) -> Result<(), Error> {
         check_capacity(capacity)?;
-        let new = path.with_added_extension("new");
-        // Removes a leftover of a process that crashed while creating the file.
-        let _ = Disk.unlink(&new);
-        let length = file_length(capacity) as u64;
-        let file = Disk.create(&new, length).map_err(Error::io("create", &new))?;
         let mut header = [0; 24];
         FieldsMut::new(&mut header).put(MAGIC).u32(RING_FORMAT).u32(0).u64(capacity as u64);
-        file.write_at(&header, 0).map_err(Error::io("write", &new))?;
-        file.write_at(&MAGIC, (DATA + capacity) as u64).map_err(Error::io("write", &new))?;
-        Disk.rename(&new, path).map_err(Error::io("rename", &new))
+        Replacement::of(path).replace(&Disk, file_length(capacity) as u64, |file| {
+            file.write_at(&header, 0)?;
+            file.write_at(&MAGIC, (DATA + capacity) as u64)
+        })?;
+        Ok(())
     }
 
     fn open(path: &Path, role: Role) -> Result<(Ring<MapMut>, Claim), Error> {

@@ -25,6 +25,7 @@ use crate::bytes::FieldsMut;
 use crate::cache::{CacheReader, FrameCache, RING_OFFSET, Ring};
 use crate::error::Error;
 use crate::leftovers;
+use crate::replace::Replacement;
 use crate::storage::{Disk, Storage};
 use crate::times::{TIMES_BYTES, Times};
 
@@ -280,14 +281,10 @@ impl Runtime {
     }
 
     fn make(&self, shared: SharedFile) -> Result<(), Error> {
-        let SharedFile { name, bytes: length, .. } = shared;
-        let path = self.directory.join(name);
-        let new = self.directory.join(format!("{name}.new"));
-        // Removes a leftover of a process that crashed while creating the file.
-        let _ = Disk.unlink(&new);
-        let file = Disk.create(&new, length as u64).map_err(Error::io("create", &new))?;
-        file.write_at(&self.header(shared), 0).map_err(Error::io("write", &new))?;
-        fs::rename(&new, &path).map_err(Error::io("rename", &new))
+        let path = self.directory.join(shared.name);
+        Replacement::of(&path)
+            .replace(&Disk, shared.bytes as u64, |file| file.write_at(&self.header(shared), 0))?;
+        Ok(())
     }
 }
 

@@ -10,6 +10,7 @@
 #![allow(unsafe_code)]
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -18,6 +19,7 @@ use protocol::random::Random;
 
 use crate::map::{Map, MapMut};
 use crate::memory::Memory;
+use crate::replace::Replacement;
 use crate::storage::{Storage, StorageFile};
 
 /// The unit that a disk writes atomically.
@@ -190,6 +192,27 @@ impl SimDisk {
     }
 }
 
+/// Cuts the power at every operation of `replace`. Panics unless the file then has its old or its new content, and the
+/// new one if the call has succeeded. A second call after the cut must succeed.
+pub fn check_replacement<T, E: Debug>(path: &Path, replace: impl Fn(&SimDisk) -> Result<T, E>) {
+    let complete = SimDisk::new();
+    replace(&complete).expect("the power is on");
+    let new = complete.read(path).expect("the file is written");
+    for operations in 0..=complete.operations() {
+        let disk = SimDisk::new();
+        Replacement::of(path).write(&disk, "old").expect("the power is on");
+        disk.power_off_after(Some(operations));
+        let has_succeeded = replace(&disk).is_ok();
+        for seed in 0..32 {
+            let after = disk.cut(seed);
+            let found = after.read(path).unwrap_or_default();
+            let is_valid = found == new || found == b"old" && !has_succeeded;
+            assert!(is_valid, "cut after {operations} operations, seed {seed}");
+            replace(&after).expect("the power is on again");
+        }
+    }
+}
+
 impl Inner {
     fn find(&self, path: &Path) -> io::Result<u64> {
         self.names.get(path).copied().ok_or_else(|| io::ErrorKind::NotFound.into())
@@ -280,6 +303,18 @@ impl SimFile {
 
     fn visible(&self) -> Vec<u8> {
         self.read(0, self.length, <[u8]>::to_vec)
+    }
+
+    /// Appends zeros if the file is shorter. Its earlier maps no longer follow it.
+    fn grow_to(&mut self, length: usize) -> io::Result<()> {
+        if length > self.length {
+            let mut bytes = self.visible();
+            bytes.resize(length, 0);
+            self.content = SimFile::of(bytes)?.content;
+            self.length = length;
+            self.synced.resize(length, 0);
+        }
+        Ok(())
     }
 
     fn write(&mut self, bytes: &[u8], offset: usize) {
@@ -434,6 +469,7 @@ impl StorageFile for SimHandle {
             }
         };
         let file = inner.files.get_mut(&self.id).ok_or(io::ErrorKind::NotFound)?;
+        file.grow_to(offset as usize + fits)?;
         file.write(&bytes[..fits], offset as usize);
         if fits < bytes.len() { Err(rustix::io::Errno::NOSPC.into()) } else { Ok(()) }
     }

@@ -2,7 +2,7 @@
 //! name only when it is complete.
 #![allow(unsafe_code)]
 
-use std::io;
+use std::io::{self, Write};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,6 +10,7 @@ use std::sync::Arc;
 use crate::bytes::{Fields, FieldsMut, seal, sealed};
 use crate::error::Error;
 use crate::map::Map;
+use crate::replace::{Appender, Replacement};
 use crate::segment::{Identity, Tail};
 use crate::storage::{Storage, StorageFile};
 
@@ -132,30 +133,19 @@ impl Snapshots {
 
     /// As [`Snapshots::write`], for a payload in several buffers. Joining them would take as much memory again.
     pub fn write_parts(&self, facts: &SnapshotFacts, parts: &[&[u8]]) -> Result<(), Error> {
-        let new = self.directory.join(NEW_NAME);
-        // Removes a leftover of a process that crashed while writing.
-        let _ = self.storage.unlink(&new);
-        let written = self.write_new(&new, facts, parts);
-        if written.is_err() {
-            // It is of no use; the first error is the one that matters.
-            let _ = self.storage.unlink(&new);
-        }
-        written?;
-        self.storage.sync_directory(&self.directory).map_err(Error::sync(&self.directory))
-    }
-
-    fn write_new(&self, new: &Path, facts: &SnapshotFacts, parts: &[&[u8]]) -> Result<(), Error> {
         let header = encode(facts, parts);
         let length = (header.len() as u64).saturating_add(length_of(parts));
-        let file = self.storage.create(new, length).map_err(Error::io("create", new))?;
-        let mut offset = 0u64;
-        for part in [&header[..]].iter().chain(parts) {
-            file.write_at(part, offset).map_err(Error::io("write", new))?;
-            offset = offset.saturating_add(part.len() as u64);
-        }
-        file.sync_data().map_err(Error::sync(new))?;
         let path = self.path(facts.sequence);
-        self.storage.rename(new, &path).map_err(Error::io("rename", new))
+        Replacement::of(&path).through(NEW_NAME).replace(
+            self.storage.as_ref(),
+            length,
+            |file| {
+                let mut file = Appender::new(file);
+                file.write_all(&header)?;
+                parts.iter().try_for_each(|part| file.write_all(part))
+            },
+        )?;
+        Ok(())
     }
 
     /// Reads a snapshot's metadata without verifying its payload.

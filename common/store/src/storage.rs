@@ -14,14 +14,22 @@ use rustix::io::Errno;
 use crate::descriptors::with_descriptor;
 use crate::map::{Map, MapMut};
 
+const PRIVATE_MODE: u32 = 0o600;
+const PUBLIC_MODE: u32 = 0o644;
+
 /// A file system.
 pub trait Storage: Send + Sync {
     /// Makes the folder and those above it, if missing; only the owner may enter new ones.
     fn create_directory(&self, directory: &Path) -> io::Result<()>;
 
     /// Creates a file of `length` zeros with all its space allocated, so that later writes within it cannot run
-    /// out of space. Fails if the file exists or the disk is full.
+    /// out of space. Fails if the file exists or the disk is full. Only the owner may open it.
     fn create(&self, path: &Path, length: u64) -> io::Result<Arc<dyn StorageFile>>;
+
+    /// As [`Storage::create`], but other users may read the file if this storage has users.
+    fn create_public(&self, path: &Path, length: u64) -> io::Result<Arc<dyn StorageFile>> {
+        self.create(path, length)
+    }
 
     fn open(&self, path: &Path, write: bool) -> io::Result<Arc<dyn StorageFile>>;
 
@@ -85,13 +93,11 @@ impl Storage for Disk {
     }
 
     fn create(&self, path: &Path, length: u64) -> io::Result<Arc<dyn StorageFile>> {
-        let file = create_private_file(path)?;
-        if let Err(error) = allocate_space(&file, length, fallocate) {
-            // The half-made file is of no use; the first error is the one that matters.
-            let _ = fs::remove_file(path);
-            return Err(error);
-        }
-        Ok(Arc::new(DiskFile::new(file)))
+        DiskFile::create(path, length, PRIVATE_MODE)
+    }
+
+    fn create_public(&self, path: &Path, length: u64) -> io::Result<Arc<dyn StorageFile>> {
+        DiskFile::create(path, length, PUBLIC_MODE)
     }
 
     fn open(&self, path: &Path, write: bool) -> io::Result<Arc<dyn StorageFile>> {
@@ -127,6 +133,16 @@ struct DiskFile {
 }
 
 impl DiskFile {
+    fn create(path: &Path, length: u64, mode: u32) -> io::Result<Arc<dyn StorageFile>> {
+        let file = create_file(path, mode)?;
+        if let Err(error) = allocate_space(&file, length, fallocate) {
+            // The half-made file is of no use; the first error is the one that matters.
+            let _ = fs::remove_file(path);
+            return Err(error);
+        }
+        Ok(Arc::new(DiskFile::new(file)))
+    }
+
     const fn new(file: File) -> DiskFile {
         DiskFile { file, sync_map: OnceLock::new() }
     }
@@ -169,8 +185,12 @@ impl StorageFile for DiskFile {
 
 /// Creates an empty file that only this user can open. Fails if the file exists.
 pub fn create_private_file(path: &Path) -> io::Result<File> {
+    create_file(path, PRIVATE_MODE)
+}
+
+fn create_file(path: &Path, mode: u32) -> io::Result<File> {
     let mut options = OpenOptions::new();
-    options.read(true).write(true).create_new(true).mode(0o600);
+    options.read(true).write(true).create_new(true).mode(mode);
     with_descriptor(|| options.open(path))
 }
 

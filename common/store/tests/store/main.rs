@@ -9,4 +9,5 @@ mod model;
 mod reading;
 mod real_disk;
 mod recovery;
+mod replacing;
 mod writing;
