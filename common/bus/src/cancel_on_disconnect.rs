@@ -1,13 +1,12 @@
 //! Cancel on disconnect for external producers. The file `DIR/slots/N/will` names the account whose orders
 //! are canceled when the slot's producer exits. It is stored on disk, because the orders are too.
 
-use std::fs::{self, File};
-use std::io::Write;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use protocol::AccountId;
-use store::{Disk, Lock, Storage};
+use store::{Disk, Lock, Replacement, Storage};
 
 /// The cancel-on-disconnect files of a data folder. Only the holder of a slot changes that slot's file.
 pub struct CancelOnDisconnect {
@@ -46,19 +45,26 @@ impl CancelOnDisconnect {
         (account != AccountId::NONE).then_some(account)
     }
 
-    pub(crate) fn write(&self, slot: u8, account: AccountId) -> Result<()> {
-        let write = || {
-            let mut file = File::create(self.file(slot))?;
-            writeln!(file, "{}", account.0)?;
-            file.sync_data()?;
-            Disk.sync_directory(&self.folder(slot))
-        };
-        write().with_context(|| format!("cannot write {}", self.file(slot).display()))
+    pub(crate) fn write(&self, storage: &dyn Storage, slot: u8, account: AccountId) -> Result<()> {
+        let path = self.file(slot);
+        let written = Replacement::of(&path).public().write(storage, format!("{}\n", account.0));
+        written.with_context(|| format!("cannot write {}", path.display()))
     }
 
     pub(crate) fn remove(&self, slot: u8) -> Result<()> {
         let removed =
             fs::remove_file(self.file(slot)).and_then(|()| Disk.sync_directory(&self.folder(slot)));
         removed.with_context(|| format!("cannot remove {}", self.file(slot).display()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_account() {
+        let files = CancelOnDisconnect::of(Path::new("/data"));
+        store::sim::check_replacement(&files.file(2), |disk| files.write(disk, 2, AccountId(7)));
     }
 }

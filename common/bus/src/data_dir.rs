@@ -18,7 +18,7 @@ use anyhow::{Context, Result, bail, ensure};
 use store::leftovers::belongs_to_another;
 use store::runtime::home_name;
 use store::segment::Identity;
-use store::{CursorsReader, Storage};
+use store::{CursorsReader, Replacement, Storage};
 
 /// The file that makes a folder a data folder.
 pub const NODE_NAME: &str = "node";
@@ -170,16 +170,7 @@ impl NodeFile {
 
     pub fn write(&self, storage: &dyn Storage, data: &Path) -> Result<()> {
         storage.create_directory(data)?;
-        let (new, path) = (data.join("node.new"), data.join(NODE_NAME));
-        let text = self.text();
-        // An interrupted start may have left this file behind.
-        let _ = storage.unlink(&new);
-        let file = storage.create(&new, text.len() as u64)?;
-        file.write_at(text.as_bytes(), 0)?;
-        file.sync_data()?;
-        storage.rename(&new, &path)?;
-        storage.sync_directory(data)?;
-        Ok(())
+        Ok(Replacement::of(&data.join(NODE_NAME)).write(storage, self.text())?)
     }
 }
 
@@ -193,4 +184,16 @@ pub fn runtime_folder(data: &Path, file: &NodeFile) -> Option<PathBuf> {
         Some(shared.join("run"))
             .filter(|run| run.exists() && !belongs_to_another(&shared, data, id))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_node_file() {
+        let data = Path::new("/data");
+        let file = NodeFile::parse("cluster 7\nnode 1\nlog disk\nshared /memory\n").unwrap();
+        store::sim::check_replacement(&data.join(NODE_NAME), |disk| file.write(disk, data));
+    }
 }

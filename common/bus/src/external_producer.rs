@@ -13,7 +13,7 @@ use anyhow::{Result, bail, ensure};
 use protocol::command::MassCancel;
 use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause, Stamp};
 use store::runtime::{READER_SLOTS, StatusWord};
-use store::{Error, Lock, Producer};
+use store::{Disk, Error, Lock, Producer};
 
 use crate::{Bus, CancelOnDisconnect, ExecutionTracker, Slot, WakePipe, Waker};
 
@@ -106,7 +106,7 @@ impl ExternalProducer {
 
     /// Arranges for all open orders of the account to be canceled when this producer exits, for any reason.
     pub fn set_cancel_on_disconnect(&self, account: AccountId) -> Result<()> {
-        self.cancel_on_disconnect.write(self.number, account)
+        self.cancel_on_disconnect.write(&Disk, self.number, account)
     }
 
     /// Cancels the orders of the account in the slot's cancel-on-disconnect file, after all commands in its

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::Path;
 use std::sync::Arc;
 
-use store::{Disk, Storage};
+use store::{Replacement, Storage};
 
 use crate::file::{
     FILE_BYTES_MAX, FileEntry, FileState, HEADER_BYTES, HistoryFile, OF_ANOTHER_LOG, numbers_in,
@@ -75,20 +75,19 @@ impl SavedFiles {
 
     /// Writes copies of files into the folder of the log with this id, durably. They replace files of the same number.
     pub fn write_copies<'a>(
+        storage: &dyn Storage,
         folder: &Path,
         log_id: u128,
         contents: impl IntoIterator<Item = (FileEntry, &'a [u8])>,
     ) -> io::Result<()> {
         for (entry, body) in contents {
             let path = path_of(folder, entry.number);
-            // The old file may be mapped, so it must not be overwritten.
-            let _ = fs::remove_file(&path);
-            let mut file = store::storage::create_private_file(&path)?;
-            file.write_all(&entry.header(log_id))?;
-            file.write_all(body)?;
-            file.sync_data()?;
+            Replacement::of(&path).through("history.new").write_with(storage, |file| {
+                file.write_all(&entry.header(log_id))?;
+                file.write_all(body)
+            })?;
         }
-        Disk.sync_directory(folder)
+        Ok(())
     }
 }
 
@@ -138,4 +137,18 @@ pub fn remove_unlisted(folder: &Path, listed: &[FileEntry], below: u64) -> io::R
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_copy() {
+        let folder = Path::new("/views");
+        let entry = FileEntry { number: 1, sequence: 2, events_hash: 3, length: 4, checksum: 5 };
+        store::sim::check_replacement(&path_of(folder, 1), |disk| {
+            SavedFiles::write_copies(disk, folder, 7, [(entry, &[9; 2000][..])])
+        });
+    }
 }

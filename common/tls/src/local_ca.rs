@@ -9,8 +9,8 @@
 //! DIR/tls/lock         each process that serves with the certificate holds a shared lock on it
 //! ```
 
-use std::fs::{self, DirBuilder, File, OpenOptions};
-use std::io::{self, Write};
+use std::fs::{self, DirBuilder, File};
+use std::io;
 use std::net::IpAddr;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
@@ -20,6 +20,7 @@ use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose,
 };
+use store::{Disk, Replacement, Storage};
 use tokio_rustls::rustls::pki_types::DnsName;
 use tracing::{info, warn};
 
@@ -50,12 +51,12 @@ pub fn server_file(data: &Path) -> PathBuf {
 
 /// Copies the local CA, if there is one, into another data folder. Its clients then trust the server there.
 pub fn copy_local_ca(from: &Path, to: &Path) -> Result<(), Error> {
-    for (path, mode) in [(server_file as fn(&Path) -> PathBuf, 0o600), (ca_file, 0o644)] {
+    for path in [server_file, ca_file] {
         let bytes = match fs::read(path(from)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             read => read.map_err(|it| Error::new(&path(from), format!("cannot read it: {it}")))?,
         };
-        create_folder(to).and_then(|_| write(&path(to), &bytes, mode))?;
+        create_folder(to).and_then(|_| write(&Disk, &path(to), &bytes))?;
     }
     Ok(())
 }
@@ -134,15 +135,15 @@ impl LocalCa {
             (Ok((_, ca)), _) if fs::read(&ca_path).is_ok_and(|it| it == ca.as_bytes()) => {
                 return Ok(());
             }
-            (Ok((_, ca)), _) => return write(&ca_path, ca.as_bytes(), 0o644),
+            (Ok((_, ca)), _) => return write(&Disk, &ca_path, ca.as_bytes()),
             (Err(_), Ok(_)) => Some("the old one is damaged, expired or not valid yet"),
             (Err(_), Err(io::ErrorKind::NotFound)) => None,
             (Err(error), Err(_)) => return Err(error),
         };
         let (own, ca) = generate(&self.names, now)
             .map_err(|error| Error::new(&server, format!("cannot make a certificate: {error}")))?;
-        write(&server, (own + &ca).as_bytes(), 0o600)?;
-        write(&ca_path, ca.as_bytes(), 0o644)?;
+        write(&Disk, &server, (own + &ca).as_bytes())?;
+        write(&Disk, &ca_path, ca.as_bytes())?;
         let path = ca_path.display();
         match reason {
             Some(reason) => {
@@ -208,20 +209,25 @@ fn create_folder(data: &Path) -> Result<PathBuf, Error> {
     created.map_err(|error| cannot_write(&folder, &error)).map(|()| folder)
 }
 
-fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Error> {
-    let scratch = path.with_extension("new");
-    // A file that a crash has left would keep its mode.
-    let _ = fs::remove_file(&scratch);
-    let file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&scratch);
-    let written = file.and_then(|mut file| {
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        fs::rename(&scratch, path)
-    });
-    written.map_err(|error| cannot_write(path, &error))
+/// Only the CA's certificate is public: the server's file has its key.
+fn write(storage: &dyn Storage, path: &Path, bytes: &[u8]) -> Result<(), Error> {
+    let file = Replacement::of(path);
+    let file = if path.ends_with(CA_FILE) { file.public() } else { file };
+    file.write(storage, bytes).map_err(|error| cannot_write(path, &error))
 }
 
 fn cannot_write(path: &Path, error: &io::Error) -> Error {
     let next = "choose another data folder with --data, or set tls.certificate";
     Error::new(path, format!("cannot write it: {error}; {next}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_certificate() {
+        let path = server_file(Path::new("/data"));
+        store::sim::check_replacement(&path, |disk| write(disk, &path, &[7; 2000]));
+    }
 }

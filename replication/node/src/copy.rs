@@ -429,7 +429,7 @@ fn copy_history_files<'a>(
     for files in snapshots {
         contents.extend(files.contents().map(|(entry, bytes)| (entry.number, (entry, bytes))));
     }
-    SavedFiles::write_copies(into, identity.cluster, contents.into_values())
+    SavedFiles::write_copies(&Disk, into, identity.cluster, contents.into_values())
         .context("cannot copy the history files")
 }
 

@@ -156,7 +156,7 @@ impl Node {
             has_new_memory && recovered.replayed > 0 && options.durability != Durability::Sync;
         if let Some(data) = &shared.data
             && (has_lost_its_log || has_lost_unsynced)
-            && let Err(error) = reboots::record(data, Stamp(clock.read().wall))
+            && let Err(error) = reboots::record(storage.as_ref(), data, Stamp(clock.read().wall))
         {
             warn!("cannot record the reboot in {}: {error}", data.display());
         }

@@ -4,15 +4,14 @@
 //! numbers would get other messages.
 
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use bus::{EventReader, HistoryMismatch, Readers};
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use store::reader::Cursor;
 use store::segment::Identity;
-use store::{CursorKind, Disk, SnapshotFacts, Snapshots};
+use store::{CursorKind, Disk, Replacement, SnapshotFacts, Snapshots, Storage};
 
 use crate::translator::Translator;
 
@@ -151,16 +150,28 @@ impl Log {
 
     /// Records that packets are sent during this boot, or that the log is complete on disk.
     pub(super) fn mark(&self, has_stopped: bool) -> io::Result<()> {
-        let folder = self.data.join(FOLDER);
         let text = if has_stopped { STOPPED.to_owned() } else { this_boot().unwrap_or_default() };
-        write_atomically(&folder.join(BOOT_FILE), DEFAULT_MODE, |file| {
-            file.write_all(text.as_bytes())?;
-            file.sync_all()
-        })?;
-        File::open(folder)?.sync_all()
+        write_boot_file(&Disk, &self.data, &text)
     }
+}
+
+fn write_boot_file(storage: &dyn Storage, data: &Path, text: &str) -> io::Result<()> {
+    Replacement::of(&data.join(FOLDER).join(BOOT_FILE)).public().write(storage, text)
 }
 
 fn this_boot() -> Option<String> {
     Some(platform::boot_id()).filter(|id| *id != 0).map(|id| format!("{id:032x}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_boot() {
+        let data = Path::new("/data");
+        store::sim::check_replacement(&data.join(FOLDER).join(BOOT_FILE), |disk| {
+            write_boot_file(disk, data, STOPPED)
+        });
+    }
 }

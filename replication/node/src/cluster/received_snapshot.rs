@@ -22,8 +22,8 @@ use store::facts_file::{self, FACTS_LENGTH};
 use store::segment::{self, LogKind};
 use store::writer::{Backing, LogOptions, Spares};
 use store::{
-    ClusterFacts, Durable, DurableFacts, HardStateFacts, HardStateFile, SnapshotFacts, Snapshots,
-    Storage, Writer, snapshot,
+    ClusterFacts, Durable, DurableFacts, HardStateFacts, HardStateFile, Replacement, SnapshotFacts,
+    Snapshots, Storage, Writer, snapshot,
 };
 
 use tracing::warn;
@@ -32,7 +32,6 @@ use crate::options::NodeOptions;
 use crate::shared::Shared;
 
 const NAME: &str = "fetched";
-const NEW_NAME: &str = "fetched.new";
 
 const WITH_HISTORY: &[u8; 8] = b"OUTCRYFH";
 
@@ -161,21 +160,13 @@ pub(crate) fn save(
     bytes: &[u8],
     first_index: u64,
 ) -> Result<bool> {
-    let (new, path) = (data.join(NEW_NAME), data.join(NAME));
+    let path = data.join(NAME);
     if ReceivedSnapshot::read(bytes, &path)?.facts.index + 1 < first_index {
         return Ok(false);
     }
     storage.create_directory(data)?;
-    // A crashed process may have left this file behind.
-    let _ = storage.unlink(&new);
-    let written = || -> std::io::Result<()> {
-        let file = storage.create(&new, bytes.len() as u64)?;
-        file.write_at(bytes, 0)?;
-        file.sync_data()?;
-        storage.rename(&new, &path)?;
-        storage.sync_directory(data)
-    };
-    written().with_context(|| format!("cannot write {}", path.display()))?;
+    let written = Replacement::of(&path).write(storage, bytes);
+    written.with_context(|| format!("cannot write {}", path.display()))?;
     Ok(true)
 }
 
@@ -216,7 +207,8 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
         // The old snapshots are of no use without their log, and their history files may be replaced.
         views.remove(&views.list()?)?;
         if !history_files.is_empty() {
-            SavedFiles::write_copies(&data_dir.views, shared.identity.cluster, history_files)?;
+            let log_id = shared.identity.cluster;
+            SavedFiles::write_copies(storage.as_ref(), &data_dir.views, log_id, history_files)?;
         }
         views.write(&SnapshotFacts { identity: shared.identity, term, ..facts }, history)?;
     }
@@ -297,4 +289,20 @@ pub(crate) fn remove(storage: &dyn Storage, data: &Path) -> Result<()> {
         storage.sync_directory(data)?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_snapshot() {
+        let data = Path::new("/data");
+        let facts =
+            SnapshotFacts { schema: Engine::new().state_schema(), ..SnapshotFacts::default() };
+        let mut bytes = facts_file::to_bytes(&HardStateFacts::default()).to_vec();
+        bytes.extend(facts_file::to_bytes(&DurableFacts::default()));
+        bytes.extend(snapshot::to_bytes(&facts, &[7; 100]));
+        store::sim::check_replacement(&data.join(NAME), |disk| save(disk, data, &bytes, 0));
+    }
 }

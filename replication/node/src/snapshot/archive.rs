@@ -1,15 +1,14 @@
 //! `DIR/archive`: zstd files of the segments that retention has removed, and of snapshots to replay them
 //! from.
 
-use std::fs::{self, File};
-use std::io;
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs::File;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use bus::DataDir;
 use store::segment::{self, HeaderCheck, LogKind};
-use store::{Disk, SegmentHeader, Storage};
+use store::{Disk, Replacement, SegmentHeader, Storage};
 use tracing::warn;
 
 /// The fastest of the usual levels: it has to keep up with the exchange.
@@ -49,7 +48,7 @@ impl Archive {
                 break;
             };
             let mut files = snapshot.take().into_iter().chain([before(data_dir, &next)]);
-            if let Err(error) = files.try_for_each(|(plain, packed)| pack(&plain, &packed)) {
+            if let Err(error) = files.try_for_each(|(plain, packed)| pack(&Disk, &plain, &packed)) {
                 let (then, below) = match self {
                     Archive::Must => {
                         ("the log grows until that works (log.archive = must)", archived)
@@ -80,8 +79,8 @@ fn before(data_dir: &DataDir, next: &SegmentHeader) -> (PathBuf, PathBuf) {
     (data_dir.log.join(name), data_dir.archive.join(packed))
 }
 
-fn pack(plain: &Path, packed: &Path) -> Result<()> {
-    let written = write_atomically(packed, |file| {
+fn pack(storage: &dyn Storage, plain: &Path, packed: &Path) -> Result<()> {
+    let written = replace(storage, packed, |file| {
         let mut encoder = zstd::Encoder::new(file, LEVEL)?;
         encoder.include_checksum(true)?;
         io::copy(&mut File::open(plain)?, &mut encoder)?;
@@ -90,23 +89,34 @@ fn pack(plain: &Path, packed: &Path) -> Result<()> {
     written.with_context(|| format!("cannot write {}", packed.display()))
 }
 
-pub(super) fn unpack(packed: &Path, plain: &Path) -> Result<()> {
+pub(super) fn unpack(storage: &dyn Storage, packed: &Path, plain: &Path) -> Result<()> {
     let written =
-        write_atomically(plain, |file| zstd::stream::copy_decode(File::open(packed)?, file));
+        replace(storage, plain, |file| zstd::stream::copy_decode(File::open(packed)?, file));
     written.with_context(|| {
         format!("cannot unpack {}; what came back before it stays", packed.display())
     })
 }
 
-/// Writes the file atomically and durably.
-fn write_atomically(path: &Path, write: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
-    let (folder, new) =
-        (path.parent().unwrap_or(Path::new(".")), path.with_file_name("archive.new"));
-    Disk.create_directory(folder)?;
-    let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
-    let written =
-        write(&file).and_then(|()| file.sync_data()).and_then(|()| fs::rename(&new, path));
-    // The first error is the one that matters.
-    written.inspect_err(|_| drop(fs::remove_file(&new)))?;
-    Disk.sync_directory(folder)
+/// Replaces a file, and makes its folder if that is missing.
+fn replace(
+    storage: &dyn Storage,
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
+    storage.create_directory(path.parent().unwrap_or(Path::new(".")))?;
+    Replacement::of(path).through("archive.new").write_with(storage, write)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_segment() {
+        let source = tempfile::NamedTempFile::new().unwrap();
+        zstd::stream::copy_encode(&[7; 20_000][..], source.as_file(), LEVEL).unwrap();
+        let path = Path::new("/data/segment");
+        store::sim::check_replacement(path, |disk| pack(disk, source.path(), path));
+        store::sim::check_replacement(path, |disk| unpack(disk, source.path(), path));
+    }
 }

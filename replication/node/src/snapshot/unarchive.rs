@@ -71,7 +71,8 @@ fn restore_segments(
         // The newest comes first, so an interruption leaves no gap.
         let mut segments = chains.iter().flat_map(|it| &it.1);
         return segments.try_for_each(|(it, _)| {
-            unpack(&it.path, &segment::path(log, it.header.kind, it.header.number))
+            let plain = segment::path(log, it.header.kind, it.header.number);
+            unpack(folder.storage.as_ref(), &it.path, &plain)
         });
     }
     ensure!(

@@ -6,7 +6,7 @@ use std::thread;
 use anyhow::{Result, bail, ensure};
 use bus::NodeFile;
 use replication::{StandbyLink, StandbyLinkError};
-use store::Lock;
+use store::{Disk, Lock};
 use tracing::warn;
 
 use super::links::{REDIAL_INTERVAL, credentials};
@@ -50,7 +50,7 @@ pub fn prepare_folder(
         (false, _, false) => {
             options.cluster = find_primary(data, config, may_wait)?;
             let _lock = Lock::acquire_soon(data)?;
-            if has_role { Ok(()) } else { RoleFile::new()?.write(data) }
+            if has_role { Ok(()) } else { RoleFile::new()?.write(&Disk, data) }
         }
     }
 }

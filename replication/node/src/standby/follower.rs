@@ -255,7 +255,7 @@ impl<'a> Follower<'a> {
         let inbox = lock(&self.site.flags().inbox);
         match RoleFile::read(&self.site.data)? {
             Some(role) if role.has_diverged != has_diverged && !inbox.is_closed => {
-                RoleFile { has_diverged, ..role }.write(&self.site.data)
+                RoleFile { has_diverged, ..role }.write(&store::Disk, &self.site.data)
             }
             _ => Ok(()),
         }

@@ -11,17 +11,14 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use bus::runtime_folder;
 use protocol::Stamp;
-use store::{Disk, Durable, Storage};
+use store::{Durable, Replacement, Storage};
 
 use crate::offline::Folder;
 
 pub(super) const NAME: &str = "rebooted";
 
-pub(crate) fn record(data: &Path, now: Stamp) -> io::Result<()> {
-    let path = data.join(NAME);
-    fs::write(&path, format!("{}\n", now.0))?;
-    fs::File::open(path)?.sync_all()?;
-    Disk.sync_directory(data)
+pub(crate) fn record(storage: &dyn Storage, data: &Path, now: Stamp) -> io::Result<()> {
+    Replacement::of(&data.join(NAME)).public().write(storage, format!("{}\n", now.0))
 }
 
 /// Whether the node has started after such a reboot since this time.
@@ -52,4 +49,15 @@ fn has_kept_its_memory(data: &Path, folder: &Folder) -> Result<bool> {
     let Some(runtime) = runtime_folder(data, &folder.node) else { return Ok(false) };
     let facts = Durable::peek(folder.storage.as_ref(), &folder.data_dir.durable)?;
     Ok(!runtime.starts_with(data) || facts.boot_id == platform::boot_id())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_time() {
+        let data = Path::new("/data");
+        store::sim::check_replacement(&data.join(NAME), |disk| record(disk, data, Stamp(7)));
+    }
 }

@@ -4,8 +4,8 @@
 //! The data is collected in `before-rejoin.new`, which gets its final name last. While that exists the node does not
 //! start, and repeating the command completes the move.
 
-use std::fs::{self, File};
-use std::io::Write;
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use protocol::{Sequence, Stamp};
 use replication::{StandbyLink, StandbyLinkError};
 use store::reader::ReadFrom;
 use store::segment::{self, LogKind};
-use store::{Disk, Lock, Snapshots, Storage};
+use store::{Disk, Lock, Replacement, Snapshots, Storage};
 
 use super::links::credentials;
 use super::messages::{Comparison, LogPoint, Message, PeerStatus};
@@ -114,11 +114,7 @@ pub fn rejoin(
     let former = FormerPrimary { folder, last_common, complete_until, has_rebooted, may_be_behind };
     let lost = describe_lost(&former)?;
     fs::create_dir_all(&staging)?;
-    let new = staging.join("lost.new");
-    let mut list = File::create(&new)?;
-    list.write_all(lost.as_bytes())?;
-    list.sync_all()?;
-    fs::rename(new, staging.join(LOST_NAME))?;
+    write_lost(&Disk, &staging, lost.as_bytes())?;
     let kept = move_aside(data, &staging)?;
     // The other nodes of a cluster could still elect a leader.
     if !is_standby && !file.in_cluster {
@@ -154,12 +150,16 @@ pub(super) fn check_not_interrupted(data: &Path) -> Result<()> {
     Ok(())
 }
 
+fn write_lost(storage: &dyn Storage, folder: &Path, list: &[u8]) -> io::Result<()> {
+    Replacement::of(&folder.join(LOST_NAME)).public().write(storage, list)
+}
+
 fn move_aside(data: &Path, staging: &Path) -> Result<PathBuf> {
-    RoleFile::new()?.write(data)?;
+    RoleFile::new()?.write(&Disk, data)?;
     if !staging.join("secret.key").exists() {
         copy_key(data, staging)?;
     }
-    fs::copy(staging.join(LOST_NAME), data.join(LOST_NAME))?;
+    write_lost(&Disk, data, &fs::read(staging.join(LOST_NAME))?)?;
     if NodeFile::exists(data) {
         bring_log_home(data)?;
     }
@@ -304,4 +304,15 @@ fn search(folder: &Folder, primary: &mut Primary) -> Result<Option<LogPoint>> {
         }
     }
     Ok(common)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_list_of_losses() {
+        let data = Path::new("/data");
+        store::sim::check_replacement(&data.join(LOST_NAME), |disk| write_lost(disk, data, b"[]"));
+    }
 }

@@ -7,12 +7,12 @@
 //! former primary fenced     only after a forced promotion, once that is known
 //! ```
 
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write};
+use std::fs;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use store::{Disk, Lock, Storage};
+use store::{Lock, Replacement, Storage};
 
 use crate::offline::Folder;
 use crate::seal::random_bytes;
@@ -62,7 +62,7 @@ impl RoleFile {
         Some(RoleFile { id, has_diverged: has(DIVERGED), has_fenced_former: has(FORMER_FENCED) })
     }
 
-    pub(super) fn write(&self, data: &Path) -> Result<()> {
+    pub(super) fn write(&self, storage: &dyn Storage, data: &Path) -> Result<()> {
         let mut text = format!("{VERSION}\nepoch {:016x}\n", self.id);
         if self.has_diverged {
             text += &format!("{DIVERGED}\n");
@@ -71,15 +71,8 @@ impl RoleFile {
             text += &format!("{FORMER_FENCED}\n");
         }
         let path = data.join(NAME);
-        let new = path.with_extension("new");
-        let write = || {
-            let mut file = File::create(&new)?;
-            file.write_all(text.as_bytes())?;
-            file.sync_all()?;
-            fs::rename(&new, &path)?;
-            Disk.sync_directory(data)
-        };
-        write().with_context(|| format!("cannot write {}", path.display()))
+        let written = Replacement::of(&path).public().write(storage, text);
+        written.with_context(|| format!("cannot write {}", path.display()))
     }
 }
 
@@ -117,5 +110,12 @@ mod tests {
         for text in ["", "version 1\n", "version 2\nepoch ff\n", "version 1\nepoch x\n"] {
             assert_eq!(RoleFile::parse(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_role() {
+        let data = Path::new("/data");
+        let role = RoleFile::new().unwrap();
+        store::sim::check_replacement(&data.join(NAME), |disk| role.write(disk, data));
     }
 }

@@ -224,7 +224,7 @@ impl Site {
         let _inbox = lock(&self.flags().inbox);
         let has_diverged = RoleFile::read(&self.data)?.is_some_and(|role| role.has_diverged);
         let role = RoleFile { has_diverged, ..RoleFile::new()? };
-        role.write(&self.data)?;
+        role.write(&store::Disk, &self.data)?;
         self.flags().standby_id.store(role.id, Ordering::Release);
         Ok(role.id)
     }
@@ -241,7 +241,8 @@ impl Site {
         info!("the former primary is fenced");
         if let Ok(Some(role)) = RoleFile::read(&self.data)
             && role.id == epoch
-            && let Err(error) = (RoleFile { has_fenced_former: true, ..role }).write(&self.data)
+            && let Err(error) =
+                (RoleFile { has_fenced_former: true, ..role }).write(&store::Disk, &self.data)
         {
             warn!("{error:#}");
         }
