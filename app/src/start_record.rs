@@ -1,12 +1,11 @@
 //! The file `started` in a data folder: the facts of its last start by which commands choose an exchange.
 
 use std::fs;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use cli_support::atomic_file::write_atomically;
 use serde_json::{Value, json};
+use store::{Replacement, Storage};
 
 const NAME: &str = "started";
 
@@ -31,14 +30,28 @@ impl StartRecord {
         }
     }
 
-    pub(crate) fn write(&self, data: &Path) -> Result<()> {
+    pub(crate) fn write(&self, storage: &dyn Storage, data: &Path) -> Result<()> {
         let record = json!({
             "workingFolder": self.working_folder.as_deref().and_then(Path::to_str),
             "isPrivate": self.is_private,
             "isStandby": self.is_standby,
         });
         let path = data.join(NAME);
-        write_atomically(&path, 0o600, |file| writeln!(file, "{record}"))
+        Replacement::of(&path)
+            .write(storage, format!("{record}\n"))
             .with_context(|| format!("cannot write {}", path.display()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_record() {
+        let data = Path::new("/data");
+        store::sim::check_replacement(&data.join(NAME), |disk| {
+            StartRecord::default().write(disk, data)
+        });
     }
 }

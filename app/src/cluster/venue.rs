@@ -197,7 +197,7 @@ impl Venue {
     pub(crate) fn write(&self, path: &Path, settings: Table) -> Result<()> {
         let mut merged = self.0.clone();
         merged.extend(settings);
-        demo::write_private(path, &merged.to_string())
+        demo::write_private(&store::Disk, path, &merged.to_string())
     }
 }
 

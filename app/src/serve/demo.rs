@@ -3,12 +3,10 @@
 //! Its secrets are in the log, sealed like any others. `demo.env` is rewritten at each start.
 
 use std::fs;
-use std::io::Write;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use cli_support::atomic_file::write_atomically;
 use cli_support::text::decimal;
 use config::Config;
 use markets::demo::QUIET_SYMBOL;
@@ -17,6 +15,7 @@ use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
 use protocol::{Bytes, Command, Envelope, KeyKind, Price};
 use sdk::{Credentials, Rest};
+use store::{Disk, Replacement, Storage};
 
 use crate::contact::reachable;
 use crate::discovery::DEMO_ENV;
@@ -127,7 +126,7 @@ pub(super) fn admin_token(data: &Path) -> Result<String> {
         Ok(token) if !token.trim().is_empty() => Ok(token.trim().to_owned()),
         Ok(_) | Err(_) => {
             let token = generate_token()?;
-            write_private(&path, &format!("{token}\n"))?;
+            write_private(&Disk, &path, &format!("{token}\n"))?;
             Ok(token)
         }
     }
@@ -178,16 +177,15 @@ pub(crate) fn write_env(
         text += &format!("BASE_WS_SBE_{number}=ws://{address}/sbe\n");
     }
     text.extend(more.iter().map(|(name, value)| format!("{name}={value}\n")));
-    write_private(&path, &text)?;
+    write_private(&Disk, &path, &text)?;
     Ok(path)
 }
 
 /// Atomically writes a file that only its owner may read.
-pub(crate) fn write_private(path: &Path, text: &str) -> Result<()> {
-    let written = write_atomically(path, 0o600, |file| {
-        file.write_all(text.as_bytes())?;
-        file.sync_all()
-    });
+pub(crate) fn write_private(storage: &dyn Storage, path: &Path, text: &str) -> Result<()> {
+    // Several gateways may write the same file at once, and in containers they may have the same pid.
+    let temporary = format!("tmp{:08x}.new", u32::from_le_bytes(random_bytes()?));
+    let written = Replacement::of(path).through(&temporary).write(storage, text);
     written.with_context(|| format!("cannot write {}", path.display()))
 }
 
@@ -219,4 +217,15 @@ pub(super) fn set_hedge_mode(address: SocketAddr, key: &Credentials) -> Result<(
         body["msg"].as_str().unwrap_or_default().trim_end_matches('.')
     );
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_secret() {
+        let path = Path::new("/data").join(DEMO_ENV);
+        store::sim::check_replacement(&path, |disk| write_private(disk, &path, "secret"));
+    }
 }

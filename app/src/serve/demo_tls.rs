@@ -65,7 +65,7 @@ impl Ed25519Key {
     /// Writes the private key into `folder`, and returns its file.
     pub(crate) fn write(&self, folder: &Path) -> Result<PathBuf> {
         let path = folder.join(FILE_NAME);
-        write_private(&path, &tls::pem::encode("PRIVATE KEY", &self.private))?;
+        write_private(&store::Disk, &path, &tls::pem::encode("PRIVATE KEY", &self.private))?;
         Ok(path)
     }
 

@@ -60,6 +60,6 @@ pub(super) fn write(
     }
     text.extend(more.iter().map(|(name, value)| format!("{name}={value}\n")));
     let path = start.data().join(EXCHANGE_ENV);
-    write_private(&path, &text)?;
+    write_private(&store::Disk, &path, &text)?;
     Ok(path)
 }

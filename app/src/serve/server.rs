@@ -351,7 +351,7 @@ fn record_start(start: &Startup<'_>, run: &RunState) {
         is_private: start.config.local.is_private,
         is_standby: run.is_standby,
     };
-    if let Err(error) = record.write(start.data()) {
+    if let Err(error) = record.write(&store::Disk, start.data()) {
         warn!("{error:#}");
     }
 }

@@ -91,7 +91,7 @@ pub(super) fn watch_configuration(
 pub(super) fn save_flags(start: &Startup<'_>) {
     let config = &start.config.local.standby;
     if (config.listen.is_some() || !config.of.is_empty())
-        && let Err(error) = start_flags::write(start.data(), &start.standby_flags)
+        && let Err(error) = start_flags::write(&store::Disk, start.data(), &start.standby_flags)
     {
         warn!("{error:#}");
     }

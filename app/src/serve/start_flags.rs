@@ -2,13 +2,12 @@
 //! file has the line `version 1`, and then the flags as shell words. It has no secrets.
 
 use std::fs;
-use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use cli_support::atomic_file::write_atomically;
 use cli_support::text::shell_word;
 use config::SETTINGS;
+use store::{Replacement, Storage};
 
 use super::compared;
 use crate::arguments::{Serve, Settings};
@@ -60,9 +59,10 @@ pub(crate) fn words_of(settings: &Settings) -> Vec<String> {
     words
 }
 
-pub(super) fn write(data: &Path, flags: &str) -> Result<()> {
+pub(super) fn write(storage: &dyn Storage, data: &Path, flags: &str) -> Result<()> {
     let path = data.join(NAME);
-    write_atomically(&path, 0o600, |file| writeln!(file, "{VERSION}{flags}"))
+    Replacement::of(&path)
+        .write(storage, format!("{VERSION}{flags}\n"))
         .with_context(|| format!("cannot write {}", path.display()))
 }
 
@@ -70,4 +70,15 @@ pub(super) fn write(data: &Path, flags: &str) -> Result<()> {
 pub(crate) fn read(data: &Path) -> Option<String> {
     let text = fs::read_to_string(data.join(NAME)).ok()?;
     Some(text.strip_prefix(VERSION)?.trim_end().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_flags() {
+        let data = Path::new("/data");
+        store::sim::check_replacement(&data.join(NAME), |disk| write(disk, data, "--demo"));
+    }
 }
