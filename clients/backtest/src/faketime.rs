@@ -4,11 +4,12 @@
 //! libfaketime computes `origin + speed × (time since the process started)` from a file. A new speed comes with
 //! an origin that keeps the clock continuous.
 
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{fs, io};
 
 use bot_runner::process::Environment;
+use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use pnl::mul_div;
 use protocol::{Amount, SCALE, SECOND_NS, Stamp};
 
@@ -41,9 +42,8 @@ impl BotClock {
 
     /// Changes from real speed to `speed`, in units of 10^-8, when the bot has run for `elapsed`.
     pub fn set_speed(&self, speed: u64, elapsed: Duration) -> io::Result<()> {
-        let scratch = self.file.with_extension("new");
-        fs::write(&scratch, setting(self.start, speed, elapsed))?;
-        fs::rename(&scratch, &self.file)
+        let text = setting(self.start, speed, elapsed);
+        write_atomically(&self.file, DEFAULT_MODE, |file| file.write_all(text.as_bytes()))
     }
 }
 

@@ -1,4 +1,5 @@
-//! Atomic replacement of a file: readers see the old content or all of the new content.
+//! Atomic replacement of a command's output or of a temporary file: readers see the old content or all of the new
+//! content. The files of a data folder use `store::Replacement`, which is also durable.
 
 use std::fs::File;
 use std::io;

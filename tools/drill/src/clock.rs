@@ -1,11 +1,12 @@
 //! A wall clock that can be set for one process, through libfaketime. The machine's clock is not touched.
 
 use std::ffi::OsString;
-use std::fs;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 
 /// The clock of the processes that are started with its [`environment`](FakeClock::environment).
 #[derive(Debug, Clone)]
@@ -52,9 +53,8 @@ impl FakeClock {
 
     /// Sets the clock this far ahead of the right time.
     pub fn set(&self, offset_s: i64) -> Result<()> {
-        // Renamed into place, so that no process reads half a file.
-        let new = self.file.with_extension("new");
-        let written = fs::write(&new, format!("{offset_s:+}")).and(fs::rename(&new, &self.file));
+        let written =
+            write_atomically(&self.file, DEFAULT_MODE, |file| write!(file, "{offset_s:+}"));
         written.with_context(|| format!("cannot write {}", self.file.display()))
     }
 }
