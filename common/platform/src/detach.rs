@@ -36,11 +36,17 @@ fn detach() -> io::Result<Option<Pid>> {
     fork()
 }
 
-/// Returns `None` in the child.
-pub(crate) fn fork() -> io::Result<Option<Pid>> {
+/// Fails if this process has a second thread.
+pub(crate) fn require_one_thread() -> io::Result<()> {
     if std::fs::read_dir("/proc/self/task")?.count() > 1 {
         return Err(io::Error::other("this process has several threads"));
     }
+    Ok(())
+}
+
+/// Returns `None` in the child.
+pub(crate) fn fork() -> io::Result<Option<Pid>> {
+    require_one_thread()?;
     // SAFETY: no other thread exists, so none holds a lock.
     match unsafe { libc::fork() } {
         -1 => Err(io::Error::last_os_error()),

@@ -73,10 +73,16 @@ pub fn give_up_file_capabilities() -> io::Result<()> {
         CapabilitySets { effective: none, permitted: none, inheritable: none },
     )?;
     process::set_dumpable_behavior(DumpableBehavior::Dumpable)?;
-    for variable in fs::read("/proc/self/environ")?.split(|byte| *byte == 0) {
+    restore_environment(&fs::read("/proc/self/environ")?)
+}
+
+/// Sets variables that are separated by zero bytes. It fails if this process has a second thread.
+fn restore_environment(variables: &[u8]) -> io::Result<()> {
+    crate::detach::require_one_thread()?;
+    for variable in variables.split(|byte| *byte == 0) {
         if let Some(end @ 1..) = variable.iter().position(|byte| *byte == b'=') {
             let [name, value] = [&variable[..end], &variable[end + 1..]].map(OsStr::from_bytes);
-            // SAFETY: no other thread exists.
+            // SAFETY: no other thread exists (checked above).
             unsafe { env::set_var(name, value) };
         }
     }
@@ -253,4 +259,15 @@ pub(crate) fn futex_wait(word: &AtomicU32, value: u32, longest: Duration) {
 
 pub(crate) fn futex_wake(word: &AtomicU32) {
     let _ = futex::wake(word, futex::Flags::empty(), 1);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_environment_is_not_changed_beside_another_thread() {
+        let restored = std::thread::spawn(|| restore_environment(b"")).join().unwrap();
+        assert!(restored.is_err());
+    }
 }
