@@ -10,10 +10,11 @@
 use std::cell::Cell;
 use std::fs::File;
 use std::sync::OnceLock;
+use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::{env, io, iter, ptr};
 
-use libc::{c_int, c_long, timespec};
+use libc::{c_int, c_long};
 use memmap2::MmapRaw;
 
 use crate::shared::{FAR_FUTURE_S, SharedClock, Timer, WAKE_SIGNAL};
@@ -120,11 +121,11 @@ impl Clock {
     }
 
     /// Runs `wait` with a timeout that ends at the deadline, whether it is read as a span or as a time.
-    fn with_timer<T>(self, deadline: i64, wait: impl FnOnce(*const timespec) -> T) -> T {
+    fn with_timer<T>(self, deadline: i64, wait: impl FnOnce(&[AtomicI64; 2]) -> T) -> T {
         let Some(timer) = self.start_timer(deadline) else {
-            return wait(&timespec { tv_sec: 0, tv_nsec: 0 });
+            return wait(&[0, 0].map(AtomicI64::new));
         };
-        let result = wait(timer.real_deadline.as_ptr().cast());
+        let result = wait(&timer.real_deadline);
         timer.thread.store(0, SeqCst);
         result
     }
@@ -133,7 +134,7 @@ impl Clock {
         while self.now() < deadline {
             // SAFETY: it polls no file, and the timeout is valid.
             self.with_timer(deadline, |timeout| unsafe {
-                libc::ppoll(ptr::null_mut(), 0, timeout, ptr::null())
+                libc::ppoll(ptr::null_mut(), 0, timeout.as_ptr().cast(), ptr::null())
             });
         }
         0
@@ -184,9 +185,8 @@ impl Clock {
             return real(set, events, count, timeout_ms);
         }
         let deadline = self.now() + i64::from(timeout_ms) * 1_000_000;
-        // SAFETY: the timeout is valid.
-        let wait = |timeout: *const timespec| {
-            real(set, events, count, if unsafe { timeout.read() }.tv_sec == 0 { 0 } else { -1 })
+        let wait = |[seconds, _]: &[AtomicI64; 2]| {
+            real(set, events, count, if seconds.load(SeqCst) == 0 { 0 } else { -1 })
         };
         match self.with_timer(deadline, wait) {
             -1 if self.now() >= deadline => real(set, events, count, 0),
@@ -220,7 +220,7 @@ impl Clock {
         };
         // SAFETY: for these operations, the caller passes a valid pointer.
         let deadline = after(start, unsafe { (timeout as *const Time).read() });
-        let result = self.with_timer(deadline, |timeout| call(timeout as i64));
+        let result = self.with_timer(deadline, |timeout| call(timeout.as_ptr() as i64));
         if result == -1
             && io::Error::last_os_error().kind() == io::ErrorKind::Interrupted
             && self.now() >= deadline

@@ -2,6 +2,7 @@
 //! interrupts the wait when its clock has reached the deadline.
 
 use core::ptr::null_mut;
+use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
 use crate::clocks::{MONOTONIC, REALTIME, SECOND, epoch, now, timespec};
@@ -37,7 +38,7 @@ fn with_wake_signal(mask: Mask<'_>) -> Option<SignalSet> {
 
 /// [`with_timer`] for a wait that a signal ends. If that was ours, a second call gives the result of a timeout.
 unsafe fn interruptible(deadline: i64, wait: impl Fn(Timeout<'_>) -> i32) -> i32 {
-    match with_timer(deadline, |timeout| wait(Some(&timeout.read()))) {
+    match with_timer(deadline, |[seconds, _]| wait(Some(&[seconds.load(SeqCst), 0]))) {
         -1 if *errno() == EINTR && now() >= deadline => wait(Some(&[0, 0])),
         result => result,
     }
@@ -188,7 +189,7 @@ unsafe extern "C" fn pthread_cond_clockwait(
     time: *const Timespec,
 ) -> i32 {
     with_timer(deadline(epoch(clock), time.as_ref()), |time| {
-        real!(pthread_cond_clockwait(condition, mutex, clock, time))
+        real!(pthread_cond_clockwait(condition, mutex, clock, time.as_ptr().cast()))
     })
 }
 
@@ -211,7 +212,7 @@ unsafe extern "C" fn pthread_mutex_clocklock(
     time: *const Timespec,
 ) -> i32 {
     with_timer(deadline(epoch(clock), time.as_ref()), |time| {
-        real!(pthread_mutex_clocklock(mutex, clock, time))
+        real!(pthread_mutex_clocklock(mutex, clock, time.as_ptr().cast()))
     })
 }
 
@@ -237,7 +238,7 @@ unsafe extern "C" fn syscall(number: i64, a: i64, b: i64, c: i64, d: i64, e: i64
         _ => return call(d),
     };
     let end = deadline(start, (d as *const Timespec).as_ref());
-    let result = with_timer(end, |timeout| call(timeout as i64) as i32);
+    let result = with_timer(end, |timeout| call(timeout.as_ptr() as i64) as i32);
     if result == -1 && *errno() == EINTR && now() >= end {
         *errno() = ETIMEDOUT;
     }

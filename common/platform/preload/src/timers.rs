@@ -1,6 +1,7 @@
 //! Registers a deadline in the shared file, so that the backtest can signal it.
 
 use core::ptr::null_mut;
+use core::sync::atomic::AtomicI64;
 use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
@@ -23,17 +24,17 @@ pub(crate) unsafe fn new_timer(owner: i32, deadline: i64) -> &'static Timer {
 }
 
 /// Runs `wait` with a timeout that ends at the deadline, whether it is read as a span or as a time.
-pub(crate) unsafe fn with_timer<T>(deadline: i64, wait: impl FnOnce(*const Timespec) -> T) -> T {
+pub(crate) unsafe fn with_timer<T>(deadline: i64, wait: impl FnOnce(&[AtomicI64; 2]) -> T) -> T {
     if deadline <= now() {
-        return wait(&[0, 0]);
+        return wait(&[0, 0].map(AtomicI64::new));
     } else if deadline == NEVER {
-        return wait(&[FAR_FUTURE_S, 0]);
+        return wait(&[FAR_FUTURE_S, 0].map(AtomicI64::new));
     }
     let mut wake_signal = SignalSet::default();
     wake_signal[0] = WAKE_BIT;
     pthread_sigmask(SIG_UNBLOCK, &wake_signal, null_mut());
     let timer = new_timer(gettid(), deadline);
-    let result = wait(timer.real_deadline.as_ptr().cast());
+    let result = wait(&timer.real_deadline);
     timer.thread.store(0, SeqCst);
     result
 }
