@@ -50,6 +50,13 @@ pub(crate) fn run(root: &Path, source: Source<'_>, wanted: &[&str]) -> Result<()
     };
     let program = fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
     let architecture = architecture(&program)?;
+    // The wheel's tags, the image and the deb all promise that the program needs no library.
+    ensure!(
+        architecture.system == MACOS
+            || is_static(&program).context("the program's ELF headers are damaged")?,
+        "{} is linked dynamically: leave --program out, and a static program is built",
+        path.display()
+    );
     let folder = folder(architecture);
     fs::create_dir_all(root.join(&folder)).with_context(|| format!("cannot make {folder}"))?;
     if let Source::Build { .. } = source {
@@ -94,6 +101,17 @@ fn architecture(program: &[u8]) -> Result<Architecture> {
     }
 }
 
+/// Whether a 64-bit ELF program names no dynamic loader. `None` if its headers are cut short.
+fn is_static(program: &[u8]) -> Option<bool> {
+    const PT_INTERP: u32 = 3;
+    const PROGRAM_HEADER_LENGTH: usize = 56;
+    let offset = usize::from_le_bytes(*program.get(32..)?.first_chunk()?);
+    let count = u16::from_le_bytes(*program.get(56..)?.first_chunk()?);
+    let (headers, _) = program.get(offset..)?.as_chunks::<PROGRAM_HEADER_LENGTH>();
+    let headers = headers.get(..usize::from(count))?;
+    Some(!headers.iter().any(|header| header.starts_with(&PT_INTERP.to_le_bytes())))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -109,5 +127,18 @@ mod tests {
         );
         assert!(architecture(&head(0x28)).is_err());
         assert!(architecture(b"#!/bin/sh").is_err());
+    }
+
+    #[test]
+    fn a_program_with_a_dynamic_loader_is_not_static() {
+        let mut program = [0; 64 + 2 * 56];
+        program[32] = 64;
+        program[56] = 2;
+        // A static program that is position independent has PT_DYNAMIC too.
+        program[64] = 2;
+        assert_eq!(is_static(&program), Some(true));
+        program[64 + 56] = 3;
+        assert_eq!(is_static(&program), Some(false));
+        assert_eq!(is_static(&program[..150]), None);
     }
 }
