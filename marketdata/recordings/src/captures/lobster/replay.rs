@@ -60,8 +60,8 @@ pub(super) struct Tally {
 /// The reason why the engine's book temporarily does not follow the recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Suspension {
-    /// Orders may cross each other during a halt, before the auction that ends it. This version of
-    /// the engine has no auctions.
+    /// Orders may cross each other during a halt, before the auction that ends it. The replay does not
+    /// run that auction: it seeds the book again afterwards.
     Auction,
     /// The row is not a valid book for continuous trading.
     Impossible,
