@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use crate::tables::Table;
-use crate::value::Value;
+use crate::value::{Row, Value};
 
 /// Takes one row, its values in the order of the table's columns.
 pub(crate) type Put<'p> = dyn FnMut(&[Value<'_>]) -> Result<(), Error> + 'p;
@@ -20,7 +20,7 @@ pub(crate) trait Database {
         &mut self,
         table: &'static Table,
         only: &str,
-        callback: &mut dyn FnMut(&[Value<'_>]) -> Option<()>,
+        callback: &mut dyn FnMut(Row<'_>) -> Option<()>,
     ) -> Result<(), Error>;
 
     /// Begins a transaction in which nobody else can write. `from` is the sequence that the tables must be at, or

@@ -14,7 +14,7 @@ use crate::names::{Ids, Names};
 use crate::row_cache::RowCache;
 use crate::rows::{CommandPosition, reason_text};
 use crate::tables::*;
-use crate::value::{Fields, Value, quoted, unless_zero};
+use crate::value::{Row, Value, quoted, unless_zero};
 
 /// A change of a position. `funding` is the settlement that has caused it, if any.
 #[derive(Debug)]
@@ -296,11 +296,11 @@ impl FuturesRows {
     pub(crate) fn load(&mut self, database: &mut dyn Database, ids: &Ids) -> Result<(), Error> {
         let mut symbols = Vec::new();
         database.read(&CONTRACTS, "", &mut |row| {
-            let mut fields = Fields::of(row);
-            let symbol = fields.text()?;
-            let (id, name) = (ids.instrument(symbol)?, fields.inline()?);
+            let symbol = row.text("symbol")?;
+            let id = ids.instrument(symbol)?;
+            let name = row.inline("api_symbol")?;
             symbols.push((id, quoted(symbol)));
-            let wallet = ids.asset(fields.text()?)?;
+            let wallet = ids.asset(row.text("wallet")?)?;
             self.contracts.load(id, (name, wallet));
             self.wallets.insert(wallet);
             Some(())
@@ -308,15 +308,12 @@ impl FuturesRows {
         for (id, symbol) in symbols {
             let last = format!("symbol = {symbol} ORDER BY opened_ns DESC LIMIT 1");
             database.read(&MARK_PRICES, &last, &mut |row| {
-                let mut fields = Fields::of(row);
-                fields.skip(2);
-                self.current_marks.insert(id, Price(fields.integer()?));
+                self.current_marks.insert(id, Price(row.integer("mark_price")?));
                 Some(())
             })?;
         }
         database.read(&ALGO_ORDERS, IS_ALGO_OPEN, &mut |row| {
-            let mut fields = Fields::of(row);
-            self.algos.load(AlgoId(fields.integer()?), AlgoOrder::read(&mut fields, ids)?);
+            self.algos.load(AlgoId(row.integer("algo_id")?), AlgoOrder::read(row, ids)?);
             Some(())
         })
     }
@@ -402,36 +399,39 @@ impl AlgoOrder {
         ]
     }
 
-    /// Reads the row of an open algo order, after its id. Fields without a column get defaults.
-    fn read(fields: &mut Fields<'_, '_>, ids: &Ids) -> Option<AlgoOrder> {
+    /// Reads the row of an open algo order. Fields without a column get defaults.
+    fn read(row: Row<'_>, ids: &Ids) -> Option<AlgoOrder> {
         let is_post_only;
         let request = AlgoRequest {
-            account: ids.account(fields.text()?)?,
-            instrument: ids.instrument(fields.text()?)?,
-            client_algo_id: fields.inline()?,
-            side: Side::parse(fields.text()?)?,
-            position_side: PositionSide::parse(fields.text()?)?,
-            kind: AlgoKind::parse(fields.text()?)?,
-            working_type: WorkingType::parse(fields.text()?)?,
+            account: ids.account(row.text("account")?)?,
+            instrument: ids.instrument(row.text("symbol")?)?,
+            client_algo_id: row.inline("client_algo_id")?,
+            side: Side::parse(row.text("side")?)?,
+            position_side: PositionSide::parse(row.text("position_side")?)?,
+            kind: AlgoKind::parse(row.text("type")?)?,
+            working_type: WorkingType::parse(row.text("working_type")?)?,
             time_in_force: {
-                let text = fields.text()?;
+                let text = row.text("time_in_force")?;
                 is_post_only = text == "GTX";
                 if is_post_only { TimeInForce::Gtc } else { TimeInForce::parse(text)? }
             },
             is_post_only,
-            quantity: Quantity(fields.integer()?),
-            price: Price(fields.integer()?),
-            trigger_price: Price(fields.integer()?),
-            callback_rate: u32::try_from(fields.maybe_integer()?.unwrap_or(0)).ok()?,
-            is_reduce_only: fields.flag()?,
-            closes_position: fields.flag()?,
+            quantity: Quantity(row.integer("quantity")?),
+            price: Price(row.integer("price")?),
+            trigger_price: Price(row.integer("trigger_price")?),
+            callback_rate: u32::try_from(row.maybe_integer("callback_rate")?.unwrap_or(0)).ok()?,
+            is_reduce_only: row.flag("is_reduce_only")?,
+            closes_position: row.flag("closes_position")?,
             stp_mode: StpMode::ExpireMaker,
             protects_price: false,
         };
-        let status = AlgoStatus::parse(fields.text()?)?;
-        let order = OrderId(fields.maybe_integer()?.unwrap_or(0));
-        fields.skip(1);
-        let (created, updated) = (Stamp(fields.integer()?), Stamp(fields.integer()?));
-        Some(AlgoOrder { request, status, order, rejection: None, created, updated })
+        Some(AlgoOrder {
+            request,
+            status: AlgoStatus::parse(row.text("status")?)?,
+            order: OrderId(row.maybe_integer("order_id")?.unwrap_or(0)),
+            rejection: None,
+            created: Stamp(row.integer("created")?),
+            updated: Stamp(row.integer("updated")?),
+        })
     }
 }

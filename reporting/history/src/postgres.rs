@@ -27,7 +27,7 @@ use crate::ddl::Dialect;
 use crate::error::Error;
 use crate::migrate;
 use crate::tables::{Kind, SCHEMA_VERSION, TABLES, Table};
-use crate::value::Value;
+use crate::value::{Row, Value};
 pub(crate) use address::Address;
 use failure::{Cause, check_response};
 pub use parameters::is_connection_string;
@@ -197,7 +197,7 @@ impl Database for Postgres {
         &mut self,
         table: &'static Table,
         only: &str,
-        on_row: &mut dyn FnMut(&[Value<'_>]) -> Option<()>,
+        on_row: &mut dyn FnMut(Row<'_>) -> Option<()>,
     ) -> Result<(), Error> {
         if self.version < table.changed_in() && self.read_version()? < table.since {
             return Ok(());
@@ -211,7 +211,7 @@ impl Database for Postgres {
             let values =
                 columns.map(|(index, column)| value(column.kind, row.try_get(index).ok()?));
             let values: Option<Vec<_>> = values.collect();
-            values.and_then(|values| on_row(&values)).ok_or_else(wrong)?;
+            values.and_then(|values| on_row(Row { table, values: &values })).ok_or_else(wrong)?;
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ use protocol::{
 };
 
 use crate::names::Names;
-use crate::value::{Fields, Value, unless_zero};
+use crate::value::{Row, Value, unless_zero};
 
 /// The sequence number and time of the command that caused an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -325,12 +325,12 @@ pub(crate) struct FuturesDay {
 
 impl FuturesDay {
     /// Reads the last columns of a row of `daily`.
-    pub(crate) fn read(fields: &mut Fields<'_, '_>) -> Option<FuturesDay> {
+    pub(crate) fn read(row: Row<'_>) -> Option<FuturesDay> {
         Some(FuturesDay {
-            realized: fields.amount()?,
-            funding: fields.amount()?,
-            insurance: fields.amount()?,
-            liquidations: fields.integer()?,
+            realized: row.amount("realized_profit")?,
+            funding: row.amount("funding")?,
+            insurance: row.amount("insurance")?,
+            liquidations: row.integer("liquidations")?,
         })
     }
 }

@@ -19,7 +19,7 @@ use crate::error::Error;
 use crate::names::Ids;
 use crate::rows::{self, Day, FuturesDay, Instrument, List, Money, Prices, reason_text};
 use crate::tables::*;
-use crate::value::{Fields, Value};
+use crate::value::Row;
 
 /// The part of the log that the tables contain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -43,13 +43,13 @@ impl Progress {
 pub(crate) fn progress(database: &mut dyn Database) -> Result<Option<Progress>, Error> {
     let mut found = None;
     database.read(&PROGRESS, "", &mut |row| {
-        let mut fields = Fields::of(row);
-        let log_id = u128::from_str_radix(fields.text()?, 16).ok()?;
-        fields.skip(1);
-        let (first_sequence, sequence) = (fields.integer()?, fields.integer()?);
-        let hash = u64::from_str_radix(fields.text()?, 16).ok()?;
-        let stamp = Stamp(fields.integer()?);
-        found = Some(Progress { log_id, first_sequence, sequence, hash, stamp });
+        found = Some(Progress {
+            log_id: u128::from_str_radix(row.text("log_id")?, 16).ok()?,
+            first_sequence: row.integer("first_sequence")?,
+            sequence: row.integer("sequence")?,
+            hash: u64::from_str_radix(row.text("hash")?, 16).ok()?,
+            stamp: Stamp(row.integer("time")?),
+        });
         Some(())
     })?;
     Ok(found)
@@ -192,10 +192,9 @@ pub(crate) fn load(database: &mut dyn Database, progress: &Progress) -> Result<T
         Some(())
     })?;
     database.read(&BALANCES, "", &mut |row| {
-        let mut fields = Fields::of(row);
-        let key = (ids.account(fields.text()?)?, ids.asset(fields.text()?)?);
-        let money = Money { free: fields.amount()?, locked: fields.amount()? };
-        buffer.balances.load(key, (money, Stamp(fields.integer()?)));
+        let key = (ids.account(row.text("account")?)?, ids.asset(row.text("asset")?)?);
+        let money = Money { free: row.amount("free")?, locked: row.amount("locked")? };
+        buffer.balances.load(key, (money, Stamp(row.integer("updated")?)));
         Some(())
     })?;
     load_running(&mut buffer, database, &ids)?;
@@ -204,40 +203,47 @@ pub(crate) fn load(database: &mut dyn Database, progress: &Progress) -> Result<T
 
 fn load_names(buffer: &mut TableBuffer, database: &mut dyn Database) -> Result<(), Error> {
     database.read(&ASSETS, "", &mut |row| {
-        let mut fields = Fields::of(row);
-        let (name, id) = (fields.inline()?, protocol::AssetId(fields.small()?));
+        let name = row.inline("asset")?;
+        let id = protocol::AssetId(row.small("asset_id")?);
         buffer.names.put_asset(id, name);
         buffer.assets.load(id, ());
         Some(())
     })?;
     database.read(&INSTRUMENTS, "", &mut |row| {
-        let mut fields = Fields::of(row);
-        let (symbol, id) = (fields.inline()?, InstrumentId(fields.small()?));
+        let symbol = row.inline("symbol")?;
+        let id = InstrumentId(row.small("instrument_id")?);
         let instrument = Instrument {
             symbol,
-            base: fields.inline()?,
-            quote: fields.inline()?,
-            status: InstrumentStatus::parse(fields.text()?)?,
-            tick: Price(fields.integer()?),
-            step: Quantity(fields.integer()?),
-            updated: Stamp(fields.integer()?),
+            base: row.inline("base_asset")?,
+            quote: row.inline("quote_asset")?,
+            status: InstrumentStatus::parse(row.text("status")?)?,
+            tick: Price(row.integer("tick_size")?),
+            step: Quantity(row.integer("step_size")?),
+            updated: Stamp(row.integer("updated")?),
         };
         buffer.names.put_symbol(id, symbol);
         buffer.instruments.load(id, instrument);
         Some(())
     })?;
     database.read(&ACCOUNTS, "", &mut |row| {
-        let mut fields = Fields::of(row);
-        let (name, account) = (fields.inline()?, AccountId(fields.small()?));
-        let trade_group = u32::try_from(fields.maybe_integer()?.unwrap_or(0)).ok()?;
+        let name = row.inline("account")?;
+        let account = AccountId(row.small("account_id")?);
         let mut permissions = 0;
-        for permission in
-            [account_permission::TRADE, account_permission::DEPOSIT, account_permission::WITHDRAW]
-        {
-            permissions |= if fields.flag()? { permission } else { 0 };
+        for (column, permission) in [
+            ("may_trade", account_permission::TRADE),
+            ("may_deposit", account_permission::DEPOSIT),
+            ("may_withdraw", account_permission::WITHDRAW),
+        ] {
+            permissions |= if row.flag(column)? { permission } else { 0 };
         }
-        let (created, updated) = (Stamp(fields.integer()?), Stamp(fields.integer()?));
-        let event = AccountDefined { account, name, trade_group, permissions };
+        let created = Stamp(row.integer("created")?);
+        let updated = Stamp(row.integer("updated")?);
+        let event = AccountDefined {
+            account,
+            name,
+            trade_group: u32::try_from(row.maybe_integer("trade_group")?.unwrap_or(0)).ok()?,
+            permissions,
+        };
         buffer.names.put_account(account, name);
         buffer.accounts.load(account, (event, created, updated));
         Some(())
@@ -252,34 +258,33 @@ fn load_running(
 ) -> Result<(), Error> {
     let today = buffer.start_day();
     database.read(&DAILY, &format!("day = '{}'", day_text(today)), &mut |row| {
-        let mut fields = Fields::of(row);
-        fields.skip(1);
-        let key = (today, ids.account(fields.text()?)?, ids.instrument(fields.text()?)?);
+        let key = (today, ids.account(row.text("account")?)?, ids.instrument(row.text("symbol")?)?);
         let day = Day {
-            orders: fields.integer()?,
-            closed: fields.integer()?,
-            executions: fields.integer()?,
-            bought: fields.amount()?,
-            bought_quote: fields.amount()?,
-            sold: fields.amount()?,
-            sold_quote: fields.amount()?,
-            commission_base: fields.amount()?,
-            commission_quote: fields.amount()?,
+            orders: row.integer("orders")?,
+            closed: row.integer("closed")?,
+            executions: row.integer("executions")?,
+            bought: row.amount("bought")?,
+            bought_quote: row.amount("bought_quote")?,
+            sold: row.amount("sold")?,
+            sold_quote: row.amount("sold_quote")?,
+            commission_base: row.amount("commission_base")?,
+            commission_quote: row.amount("commission_quote")?,
             bought_at: Prices {
-                lowest: Price(fields.integer()?),
-                highest: Price(fields.integer()?),
+                lowest: Price(row.integer("bought_lowest")?),
+                highest: Price(row.integer("bought_highest")?),
             },
-            sold_at: Prices { lowest: Price(fields.integer()?), highest: Price(fields.integer()?) },
-            futures: FuturesDay::read(&mut fields),
+            sold_at: Prices {
+                lowest: Price(row.integer("sold_lowest")?),
+                highest: Price(row.integer("sold_highest")?),
+            },
+            futures: FuturesDay::read(row),
         };
         buffer.days.load(key, day);
         Some(())
     })?;
     let of_day = format!("day = '{}'", day_text(today));
     database.read(&DAILY_REJECTIONS, &of_day, &mut |row| {
-        let mut fields = Fields::of(row);
-        fields.skip(1);
-        buffer.reasons.load((today, reason(fields.text()?)?), fields.integer()?);
+        buffer.reasons.load((today, reason(row.text("reason")?)?), row.integer("count")?);
         Some(())
     })?;
     for (index, interval) in INTERVALS.into_iter().enumerate() {
@@ -297,73 +302,59 @@ fn load_running(
 }
 
 /// Reads an order as [`rows::order`] has written it. Of its last prevented match only the id is known.
-pub(crate) fn order(row: &[Value<'_>], ids: &Ids) -> Option<Order> {
-    let mut fields = Fields::of(row);
-    let id = OrderId(fields.integer()?);
-    let (account, instrument) = (ids.account(fields.text()?)?, ids.instrument(fields.text()?)?);
-    let client_order_id = fields.inline()?;
-    let (side, kind) = (Side::parse(fields.text()?)?, OrderKind::parse(fields.text()?)?);
-    let time_in_force = TimeInForce::parse(fields.text()?)?;
-    let status = OrderStatus::parse(fields.text()?)?;
-    let (price, stop_price) = (Price(fields.integer()?), Price(fields.integer()?));
-    let (quantity, quote_quantity) = (Quantity(fields.integer()?), Quantity(fields.integer()?));
-    let (executed, executed_quote) = (Quantity(fields.integer()?), fields.amount()?);
-    let prevented = Quantity(fields.integer()?);
-    let prevention = fields.maybe_integer()?.map(|it| Box::new(known_by(PreventedMatchId(it))));
-    let stp_mode = StpMode::parse(fields.text()?)?;
-    let (created, updated) = (Stamp(fields.integer()?), Stamp(fields.integer()?));
-    let working = fields.maybe_integer()?.map(Stamp);
-    let close_reason = fields.maybe_text()?.map(CloseReason::parse);
-    let rejection = fields.maybe_text()?.map(reason);
-    let list = OrderListId(fields.maybe_integer()?.unwrap_or(0));
-    let strategy_id = fields.maybe_signed()?.unwrap_or(0);
-    let strategy_type = u32::try_from(fields.maybe_integer()?.unwrap_or(0)).ok()?;
-    let iceberg = Quantity(fields.integer()?);
-    let trailing_delta = u32::try_from(fields.maybe_integer()?.unwrap_or(0)).ok()?;
-    let trailing = fields.maybe_integer()?.map(Stamp);
-    let peg = fields.maybe_text()?.map_or(Some(PegPrice::None), PegPrice::parse)?;
-    let peg_level = u8::try_from(fields.maybe_integer()?.unwrap_or(0)).ok()?;
+pub(crate) fn order(row: Row<'_>, ids: &Ids) -> Option<Order> {
+    let side = Side::parse(row.text("side")?)?;
+    let close_reason = row.maybe_text("close_reason")?.map(CloseReason::parse);
+    let rejection = row.maybe_text("refusal")?.map(reason);
     Some(Order {
         options: None,
-        id,
-        account,
-        instrument,
-        client_order_id,
+        id: OrderId(row.integer("order_id")?),
+        account: ids.account(row.text("account")?)?,
+        instrument: ids.instrument(row.text("symbol")?)?,
+        client_order_id: row.inline("client_order_id")?,
         side,
-        kind,
-        time_in_force,
-        stp_mode,
-        status,
-        price,
-        stop_price,
-        quantity,
-        quote_quantity,
-        executed,
-        executed_quote,
-        prevented,
-        prevention,
-        strategy_id,
-        strategy_type,
-        created,
-        updated,
-        working,
+        kind: OrderKind::parse(row.text("type")?)?,
+        time_in_force: TimeInForce::parse(row.text("time_in_force")?)?,
+        stp_mode: StpMode::parse(row.text("self_trade_prevention")?)?,
+        status: OrderStatus::parse(row.text("status")?)?,
+        price: Price(row.integer("price")?),
+        stop_price: Price(row.integer("stop_price")?),
+        quantity: Quantity(row.integer("quantity")?),
+        quote_quantity: Quantity(row.integer("quote_quantity")?),
+        executed: Quantity(row.integer("executed_quantity")?),
+        executed_quote: row.amount("executed_quote")?,
+        prevented: Quantity(row.integer("prevented_quantity")?),
+        prevention: row
+            .maybe_integer("prevented_match_id")?
+            .map(|it| Box::new(known_by(PreventedMatchId(it)))),
+        strategy_id: row.maybe_signed("strategy_id")?.unwrap_or(0),
+        strategy_type: u32::try_from(row.maybe_integer("strategy_type")?.unwrap_or(0)).ok()?,
+        created: Stamp(row.integer("created")?),
+        updated: Stamp(row.integer("updated")?),
+        working: row.maybe_integer("working_since")?.map(Stamp),
         close_reason: unless_unknown(close_reason)?,
-        terms: OrderTerms { iceberg, trailing_delta, peg, peg_level },
-        pegged_price: Price(fields.integer()?),
-        trailing,
-        list,
+        terms: OrderTerms {
+            iceberg: Quantity(row.integer("iceberg_quantity")?),
+            trailing_delta: u32::try_from(row.maybe_integer("trailing_delta")?.unwrap_or(0))
+                .ok()?,
+            peg: row.maybe_text("peg")?.map_or(Some(PegPrice::None), PegPrice::parse)?,
+            peg_level: u8::try_from(row.maybe_integer("peg_level")?.unwrap_or(0)).ok()?,
+        },
+        pegged_price: Price(row.integer("pegged_price")?),
+        trailing: row.maybe_integer("trailing_since")?.map(Stamp),
+        list: OrderListId(row.maybe_integer("order_list_id")?.unwrap_or(0)),
         refusal: unless_unknown(rejection)?,
-        contract: unless_unknown(fields.maybe_text()?.map(|side| contract(side, &mut fields)))?,
+        contract: unless_unknown(row.maybe_text("position_side")?.map(|side| contract(side, row)))?,
     })
 }
 
-/// Reads the terms of an order on a contract, which follow its position side.
-fn contract(position_side: &str, fields: &mut Fields<'_, '_>) -> Option<ContractTerms> {
+/// Reads the terms of an order on a contract.
+fn contract(position_side: &str, row: Row<'_>) -> Option<ContractTerms> {
     Some(ContractTerms {
         position_side: PositionSide::parse(position_side)?,
-        is_reduce_only: fields.flag()?,
-        source: OrderSource::parse(fields.text()?)?,
-        algo: AlgoId(fields.maybe_integer()?.unwrap_or(0)),
+        is_reduce_only: row.flag("is_reduce_only")?,
+        source: OrderSource::parse(row.text("source")?)?,
+        algo: AlgoId(row.maybe_integer("algo_id")?.unwrap_or(0)),
     })
 }
 
@@ -396,41 +387,45 @@ fn known_by(prevented_match: PreventedMatchId) -> MatchPrevented {
     }
 }
 
-pub(crate) fn list(row: &[Value<'_>], ids: &Ids) -> Option<List> {
-    let mut fields = Fields::of(row);
-    let list = OrderListId(fields.integer()?);
-    let (account, instrument) = (ids.account(fields.text()?)?, ids.instrument(fields.text()?)?);
-    let kind = OrderListKind::parse(fields.text()?)?;
-    let list_client_order_id = fields.inline()?;
-    let is_done = fields.flag()?;
-    let orders = [fields.integer()?, fields.integer()?, fields.maybe_integer()?.unwrap_or(0)];
+pub(crate) fn list(row: Row<'_>, ids: &Ids) -> Option<List> {
+    let orders = [
+        row.integer("order_id_1")?,
+        row.integer("order_id_2")?,
+        row.maybe_integer("order_id_3")?.unwrap_or(0),
+    ];
     let orders = orders.map(OrderId);
-    let event = OrderListAccepted { list, account, instrument, kind, list_client_order_id, orders };
+    let event = OrderListAccepted {
+        list: OrderListId(row.integer("order_list_id")?),
+        account: ids.account(row.text("account")?)?,
+        instrument: ids.instrument(row.text("symbol")?)?,
+        kind: OrderListKind::parse(row.text("type")?)?,
+        list_client_order_id: row.inline("list_client_order_id")?,
+        orders,
+    };
     Some(List {
         event,
-        is_done,
-        created: Stamp(fields.integer()?),
-        updated: Stamp(fields.integer()?),
+        is_done: row.flag("is_done")?,
+        created: Stamp(row.integer("created")?),
+        updated: Stamp(row.integer("updated")?),
     })
 }
 
-pub(crate) fn candle(row: &[Value<'_>], ids: &Ids) -> Option<(InstrumentId, Bar)> {
-    let mut fields = Fields::of(row);
-    let instrument = ids.instrument(fields.text()?)?;
-    Interval::parse(fields.text()?)?;
+pub(crate) fn candle(row: Row<'_>, ids: &Ids) -> Option<(InstrumentId, Bar)> {
+    let instrument = ids.instrument(row.text("symbol")?)?;
+    Interval::parse(row.text("interval")?)?;
     let bar = Bar {
-        open_stamp: Stamp(fields.integer()?),
-        open: Price(fields.integer()?),
-        high: Price(fields.integer()?),
-        low: Price(fields.integer()?),
-        close: Price(fields.integer()?),
-        volume: fields.amount()?,
-        quote: fields.amount()?,
-        taker_buy_volume: fields.amount()?,
-        taker_buy_quote: fields.amount()?,
-        trades: fields.integer()?,
-        first_trade: TradeId(fields.integer()?),
-        last_trade: TradeId(fields.integer()?),
+        open_stamp: Stamp(row.integer("opened")?),
+        open: Price(row.integer("open")?),
+        high: Price(row.integer("high")?),
+        low: Price(row.integer("low")?),
+        close: Price(row.integer("close")?),
+        volume: row.amount("volume")?,
+        quote: row.amount("quote_volume")?,
+        taker_buy_volume: row.amount("taker_buy_volume")?,
+        taker_buy_quote: row.amount("taker_buy_quote_volume")?,
+        trades: row.integer("trades")?,
+        first_trade: TradeId(row.integer("first_trade_id")?),
+        last_trade: TradeId(row.integer("last_trade_id")?),
     };
     Some((instrument, bar))
 }

@@ -16,7 +16,7 @@ use crate::ddl::Dialect;
 use crate::error::Error;
 use crate::migrate;
 use crate::tables::{Kind, PROGRESS, SCHEMA_VERSION, TABLES, Table};
-use crate::value::Value;
+use crate::value::{Row, Value};
 
 /// Marks the file as a report: "OCRP".
 pub(crate) const APPLICATION_ID: i32 = 0x4f43_5250;
@@ -195,7 +195,7 @@ impl Database for Sqlite {
         &mut self,
         table: &'static Table,
         only: &str,
-        callback: &mut dyn FnMut(&[Value<'_>]) -> Option<()>,
+        callback: &mut dyn FnMut(Row<'_>) -> Option<()>,
     ) -> Result<(), Error> {
         if self.version < table.changed_in() && self.read_version()? < table.since {
             return Ok(());
@@ -212,7 +212,7 @@ impl Database for Sqlite {
                     };
                     values.push(value);
                 }
-                if callback(&values).is_none() {
+                if callback(Row { table, values: &values }).is_none() {
                     return Ok(false);
                 }
             }

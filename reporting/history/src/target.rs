@@ -73,7 +73,7 @@ impl Target {
         callback: &mut dyn FnMut(&[Value<'_>]),
     ) -> Result<(), Error> {
         self.open()?.read(table, "", &mut |row| {
-            callback(row);
+            callback(row.values);
             Some(())
         })
     }

@@ -88,8 +88,8 @@ fn rows_from_before_futures_are_read_alike_before_and_after_their_migration() {
     let mut reader = Sqlite::open(&path).unwrap();
     let mut rows = |table: &'static Table| {
         let mut rows = Vec::new();
-        let on_row = &mut |row: &[crate::Value<'_>]| {
-            rows.push(format!("{row:?}"));
+        let on_row = &mut |row: crate::value::Row<'_>| {
+            rows.push(format!("{:?}", row.values));
             Some(())
         };
         reader.read(table, "", on_row).unwrap();
@@ -153,7 +153,7 @@ fn a_full_database_is_waited_for_and_loses_nothing() {
     sqlite.limit_pages(1 << 20);
     write(&mut sqlite).unwrap();
     let mut rows = 0;
-    let count = &mut |_: &[crate::Value<'_>]| {
+    let count = &mut |_: crate::value::Row<'_>| {
         rows += 1;
         Some(())
     };

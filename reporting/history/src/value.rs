@@ -2,6 +2,8 @@
 
 use protocol::{Amount, Price, Quantity, Stamp, Text};
 
+use crate::tables::Table;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Value<'a> {
     /// SQL NULL.
@@ -95,73 +97,88 @@ pub(crate) fn unless_zero(value: impl Into<u64>) -> Option<u64> {
     Some(value.into()).filter(|value| *value != 0)
 }
 
-/// Reads a row one value at a time. A value that is not as this build writes it yields `None`.
-#[derive(Debug)]
-pub(crate) struct Fields<'r, 'a>(std::slice::Iter<'r, Value<'a>>);
+/// A row whose values are read by the names of their columns. An unknown column, or a value that is not as this build
+/// writes it, yields `None`.
+#[derive(Clone, Copy)]
+pub(crate) struct Row<'a> {
+    pub(crate) table: &'static Table,
+    /// In the order of the table's columns.
+    pub(crate) values: &'a [Value<'a>],
+}
 
-impl<'r, 'a> Fields<'r, 'a> {
-    pub(crate) fn of(row: &'r [Value<'a>]) -> Fields<'r, 'a> {
-        Fields(row.iter())
-    }
-
-    pub(crate) fn skip(&mut self, count: usize) {
-        for _ in 0..count {
-            self.0.next();
-        }
+impl<'a> Row<'a> {
+    fn value(self, name: &str) -> Option<Value<'a>> {
+        let index = self.table.columns.iter().position(|column| column.name == name)?;
+        self.values.get(index).copied()
     }
 
     /// A text that may be NULL.
-    pub(crate) fn maybe_text(&mut self) -> Option<Option<&'a str>> {
-        match *self.0.next()? {
+    pub(crate) fn maybe_text(self, column: &str) -> Option<Option<&'a str>> {
+        match self.value(column)? {
             Value::Text(text) => Some(Some(text)),
             Value::None => Some(None),
             _ => None,
         }
     }
 
-    pub(crate) fn text(&mut self) -> Option<&'a str> {
-        self.maybe_text()?
+    pub(crate) fn text(self, column: &str) -> Option<&'a str> {
+        self.maybe_text(column)?
     }
 
-    pub(crate) fn inline<const N: usize>(&mut self) -> Option<Text<N>> {
-        Text::new(self.text()?).ok()
+    pub(crate) fn inline<const N: usize>(self, column: &str) -> Option<Text<N>> {
+        Text::new(self.text(column)?).ok()
     }
 
-    pub(crate) fn maybe_signed(&mut self) -> Option<Option<i64>> {
-        match *self.0.next()? {
+    pub(crate) fn maybe_signed(self, column: &str) -> Option<Option<i64>> {
+        match self.value(column)? {
             Value::Integer(value) | Value::Number(value) | Value::Time(value) => Some(Some(value)),
             Value::None => Some(None),
             _ => None,
         }
     }
 
-    pub(crate) fn maybe_integer(&mut self) -> Option<Option<u64>> {
-        Some(match self.maybe_signed()? {
+    pub(crate) fn maybe_integer(self, column: &str) -> Option<Option<u64>> {
+        Some(match self.maybe_signed(column)? {
             Some(value) => Some(u64::try_from(value).ok()?),
             None => None,
         })
     }
 
     /// Reads an id, a number or a time.
-    pub(crate) fn integer(&mut self) -> Option<u64> {
-        self.maybe_integer()?
+    pub(crate) fn integer(self, column: &str) -> Option<u64> {
+        self.maybe_integer(column)?
     }
 
-    pub(crate) fn small(&mut self) -> Option<u32> {
-        u32::try_from(self.integer()?).ok()
+    pub(crate) fn small(self, column: &str) -> Option<u32> {
+        u32::try_from(self.integer(column)?).ok()
     }
 
-    pub(crate) fn flag(&mut self) -> Option<bool> {
-        match *self.0.next()? {
+    pub(crate) fn flag(self, column: &str) -> Option<bool> {
+        match self.value(column)? {
             Value::Flag(value) => Some(value),
             _ => None,
         }
     }
 
-    pub(crate) fn amount(&mut self) -> Option<Amount> {
-        match *self.0.next()? {
+    pub(crate) fn amount(self, column: &str) -> Option<Amount> {
+        match self.value(column)? {
             Value::Amount(value) => Some(Amount(value)),
             _ => None,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_column_is_not_taken_for_another() {
+        let values = [Value::Text("BTC"), Value::Integer(7)];
+        let row = Row { table: &crate::tables::ASSETS, values: &values };
+        assert_eq!(row.integer("asset_id"), Some(7));
+        assert_eq!(row.text("asset"), Some("BTC"));
+        assert_eq!(row.maybe_text("name"), None);
+        assert_eq!(row.integer("asset"), None);
     }
 }

@@ -16,7 +16,7 @@ use crate::database::Database;
 use crate::rows::FuturesDay;
 use crate::save;
 use crate::tables::*;
-use crate::value::{Fields, quoted};
+use crate::value::{Row, quoted};
 
 /// The most pairs of account and instrument in the text output. The JSON output has all.
 const SHOWN_MAX: usize = 20;
@@ -84,23 +84,22 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
     let sequence = save::progress(database)?.map_or(0, |it| it.sequence);
     let mut page = DailyReport { day: text, sequence, ..DailyReport::default() };
     database.read(&DAILY, &of_day, &mut |row| {
-        page.accounts.push(activity(&mut Fields::of(row))?);
+        page.accounts.push(activity(row)?);
         Some(())
     })?;
     database.read(&DAILY_REJECTIONS, &of_day, &mut |row| {
-        let mut fields = Fields::of(row);
-        fields.skip(1);
-        page.rejections.push((fields.text()?.to_owned(), fields.integer()?));
+        page.rejections.push((row.text("reason")?.to_owned(), row.integer("count")?));
         Some(())
     })?;
     let symbols: BTreeSet<&str> = page.accounts.iter().map(|it| it.symbol.as_str()).collect();
     database.read(&INSTRUMENTS, "", &mut |row| {
-        let mut fields = Fields::of(row);
-        let symbol = fields.text()?;
-        fields.skip(1);
-        let (base, quote) = (fields.text()?.to_owned(), fields.text()?.to_owned());
+        let symbol = row.text("symbol")?;
         if symbols.contains(symbol) {
-            let traded = InstrumentTotals { base, quote, ..InstrumentTotals::default() };
+            let traded = InstrumentTotals {
+                base: row.text("base_asset")?.to_owned(),
+                quote: row.text("quote_asset")?.to_owned(),
+                ..InstrumentTotals::default()
+            };
             page.instruments.insert(symbol.to_owned(), traded);
         }
         Some(())
@@ -109,12 +108,9 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
         let (symbol, opened) = (quoted(symbol), day * DAY_NS);
         let only = format!("symbol = {symbol} AND interval = '1d' AND opened_ns = {opened}");
         database.read(&CANDLES, &only, &mut |row| {
-            let mut fields = Fields::of(row);
-            fields.skip(7);
-            (traded.volume, traded.turnover) = (fields.amount()?, fields.amount()?);
-            fields.skip(2);
-            traded.trades = fields.integer()?;
-            traded.trade_ids = (fields.integer()?, fields.integer()?);
+            (traded.volume, traded.turnover) = (row.amount("volume")?, row.amount("quote_volume")?);
+            traded.trades = row.integer("trades")?;
+            traded.trade_ids = (row.integer("first_trade_id")?, row.integer("last_trade_id")?);
             Some(())
         })?;
     }
@@ -136,7 +132,7 @@ pub(crate) fn newest(database: &mut dyn Database) -> Result<Option<u64>, Error> 
             table,
             &format!("day = (SELECT MAX(day) FROM {})", table.name),
             &mut |row| {
-                let mut parts = Fields::of(row).text()?.split('-').map(|it| it.parse().ok());
+                let mut parts = row.text("day")?.split('-').map(|it| it.parse().ok());
                 newest = newest.max(days((parts.next()??, parts.next()??, parts.next()??)));
                 Some(())
             },
@@ -160,15 +156,12 @@ fn add_other_commissions(
         quoted(&traded.quote)
     );
     Ok(database.read(&EXECUTIONS, &only, &mut |row| {
-        let mut fields = Fields::of(row);
-        fields.skip(7);
-        let (side, received) = match fields.text()? {
+        let (side, received) = match row.text("side")? {
             "BUY" => (&mut activity.bought, &traded.base),
             _ => (&mut activity.sold, &traded.quote),
         };
-        fields.skip(3);
-        let commission = fields.amount()?;
-        match fields.text()? {
+        let commission = row.amount("commission")?;
+        match row.text("commission_asset")? {
             asset if asset == received => {}
             DISCOUNT_ASSET => side.commission_bnb += commission,
             _ if activity.futures.is_some() => {}
@@ -181,40 +174,33 @@ fn add_other_commissions(
     })?)
 }
 
-fn activity(fields: &mut Fields<'_, '_>) -> Option<Activity> {
-    fields.skip(1);
-    let (account, symbol) = (fields.text()?.to_owned(), fields.text()?.to_owned());
-    let (orders, closed, fills) = (fields.integer()?, fields.integer()?, fields.integer()?);
-    let (bought, bought_quote) = (fields.amount()?, fields.amount()?);
-    let (sold, sold_quote) = (fields.amount()?, fields.amount()?);
-    let (commission_base, commission_quote) = (fields.amount()?, fields.amount()?);
-    let mut price = || Some(Amount(fields.integer()?.into()));
-    let [buy_low, buy_high, sell_low, sell_high] = [price()?, price()?, price()?, price()?];
-    let futures = FuturesDay::read(fields).map(|it| (commission_quote, it));
+fn activity(row: Row<'_>) -> Option<Activity> {
+    let commission_quote = row.amount("commission_quote")?;
+    let futures = FuturesDay::read(row).map(|it| (commission_quote, it));
     Some(Activity {
         futures,
-        account,
-        symbol,
-        orders,
-        closed,
-        fills,
+        account: row.text("account")?.to_owned(),
+        symbol: row.text("symbol")?.to_owned(),
+        orders: row.integer("orders")?,
+        closed: row.integer("closed")?,
+        fills: row.integer("executions")?,
         bought: SideTotals {
-            quantity: bought,
-            quote: bought_quote,
-            commission: commission_base,
+            quantity: row.amount("bought")?,
+            quote: row.amount("bought_quote")?,
+            commission: row.amount("commission_base")?,
             commission_bnb: Amount::ZERO,
             commission_quote: Amount::ZERO,
-            best: buy_low,
-            worst: buy_high,
+            best: Amount(row.integer("bought_lowest")?.into()),
+            worst: Amount(row.integer("bought_highest")?.into()),
         },
         sold: SideTotals {
-            quantity: sold,
-            quote: sold_quote,
+            quantity: row.amount("sold")?,
+            quote: row.amount("sold_quote")?,
             commission: if futures.is_some() { Amount::ZERO } else { commission_quote },
             commission_bnb: Amount::ZERO,
             commission_quote: Amount::ZERO,
-            best: sell_high,
-            worst: sell_low,
+            best: Amount(row.integer("sold_highest")?.into()),
+            worst: Amount(row.integer("sold_lowest")?.into()),
         },
     })
 }

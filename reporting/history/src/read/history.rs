@@ -20,7 +20,7 @@ use crate::database::Database;
 use crate::names::{Ids, Names};
 use crate::save;
 use crate::tables::*;
-use crate::value::{Fields, Value, quoted};
+use crate::value::{Row, quoted};
 
 /// The interval between two checks of the tables' progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -46,17 +46,6 @@ struct SortedRows<'a> {
     then: &'static [&'static str],
     /// Another column that increases with the id.
     along: &'static str,
-}
-
-fn column_index(table: &Table, name: &str) -> usize {
-    table.columns.iter().position(|column| column.name == name).unwrap_or(0)
-}
-
-fn integer(row: &[Value<'_>], index: usize) -> Option<u64> {
-    match *row.get(index)? {
-        Value::Integer(value) | Value::Time(value) => u64::try_from(value).ok(),
-        _ => None,
-    }
 }
 
 impl SortedRows<'_> {
@@ -157,9 +146,7 @@ impl History {
             let list = save::list(row, ids)?;
             let mut shown = OrderList::of(&list.event, list.updated);
             shown.is_done = list.is_done;
-            let mut fields = Fields::of(row);
-            fields.skip(2);
-            Some((shown, fields.inline()?))
+            Some((shown, row.inline("symbol")?))
         })
     }
 
@@ -172,10 +159,8 @@ impl History {
         }
         let only = format!("order_id IN ({})", orders.join(", "));
         let named = self.read(&ORDERS, &only, |row, _| {
-            let mut fields = Fields::of(row);
-            let order = OrderId(fields.integer()?);
-            fields.skip(2);
-            Some((order, fields.inline()?))
+            let order = OrderId(row.integer("order_id")?);
+            Some((order, row.inline("client_order_id")?))
         })?;
         for (list, _) in lists {
             for (order, name) in &named {
@@ -246,7 +231,7 @@ impl History {
         let before = format!("{only} AND opened_ns < {start} ORDER BY opened_ns DESC LIMIT 1");
         let within =
             format!("{only} AND opened_ns >= {start} AND opened_ns < {end} ORDER BY opened_ns");
-        let bar = |row: &[Value<'_>], ids: &Ids| save::candle(row, ids).map(|(_, bar)| bar);
+        let bar = |row: Row<'_>, ids: &Ids| save::candle(row, ids).map(|(_, bar)| bar);
         let before = self.read(&CANDLES, &before, bar)?.pop();
         Ok((before.map(|bar| bar.close), self.read(&CANDLES, &within, bar)?))
     }
@@ -281,7 +266,7 @@ impl History {
         &mut self,
         rows: SortedRows<'_>,
         page: &Page,
-        read: impl Fn(&[Value<'_>], &Ids) -> Option<T>,
+        read: impl Fn(Row<'_>, &Ids) -> Option<T>,
     ) -> Result<Vec<T>, Error> {
         let (from, until) = self.span(rows, page)?;
         let from = from.max(page.from);
@@ -312,8 +297,7 @@ impl History {
             return Ok(0);
         }
         let SortedRows { table, along, id, .. } = rows;
-        let (id, along) = (column_index(table, id), column_index(table, along));
-        let read = |row: &[Value<'_>], _: &Ids| Some((integer(row, id)?, integer(row, along)?));
+        let read = |row: Row<'_>, _: &Ids| Some((row.integer(id)?, row.integer(along)?));
         let last = self.read(table, &rows.between((0, COLUMN_MAX), false, 1), read)?.pop();
         let Some((last, most)) = last else { return Ok(0) };
         if most < least {
@@ -336,7 +320,7 @@ impl History {
         &mut self,
         table: &'static Table,
         only: &str,
-        read: impl Fn(&[Value<'_>], &Ids) -> Option<T>,
+        read: impl Fn(Row<'_>, &Ids) -> Option<T>,
     ) -> Result<Vec<T>, Error> {
         let (ids, mut found) = (&self.ids, Vec::new());
         self.database.read(table, only, &mut |row| {
@@ -363,15 +347,13 @@ impl History {
     fn load_names(&mut self) -> Result<(), Error> {
         let mut names = Names::default();
         self.database.read(&ASSETS, "", &mut |row| {
-            let mut fields = Fields::of(row);
-            let name = fields.inline()?;
-            names.put_asset(protocol::AssetId(fields.small()?), name);
+            let name = row.inline("asset")?;
+            names.put_asset(protocol::AssetId(row.small("asset_id")?), name);
             Some(())
         })?;
         self.database.read(&INSTRUMENTS, "", &mut |row| {
-            let mut fields = Fields::of(row);
-            let symbol = fields.inline()?;
-            names.put_symbol(protocol::InstrumentId(fields.small()?), symbol);
+            let symbol = row.inline("symbol")?;
+            names.put_symbol(protocol::InstrumentId(row.small("instrument_id")?), symbol);
             Some(())
         })?;
         self.ids = Ids::of(&names);
@@ -383,9 +365,8 @@ fn owned(of: &Owner) -> String {
     format!("account = {} AND symbol = {}", quoted(of.name.as_str()), quoted(of.symbol.as_str()))
 }
 
-fn is_of(row: &[Value<'_>], of: &Owner) -> bool {
-    row.first() == Some(&Value::Text(of.name.as_str()))
-        && row.get(1) == Some(&Value::Text(of.symbol.as_str()))
+fn is_of(row: Row<'_>, of: &Owner) -> bool {
+    row.text("account") == Some(of.name.as_str()) && row.text("symbol") == Some(of.symbol.as_str())
 }
 
 fn trades(only: &str) -> SortedRows<'_> {
@@ -406,41 +387,33 @@ fn gather(found: &mut Vec<AggregateTrade>, row: &TradeRow, is_forward: bool) {
     }
 }
 
-fn trade(row: &[Value<'_>]) -> Option<TradeRow> {
-    let mut fields = Fields::of(row);
-    fields.skip(1);
+fn trade(row: Row<'_>) -> Option<TradeRow> {
     Some(TradeRow {
-        id: TradeId(fields.integer()?),
-        aggregate: AggregateTradeId(fields.integer()?),
-        price: Price(fields.integer()?),
-        quantity: Quantity(fields.integer()?),
-        quote: fields.amount()?,
-        buyer_is_maker: Side::parse(fields.text()?)? == Side::Sell,
-        maker_order: OrderId(fields.integer()?),
-        taker_order: OrderId(fields.integer()?),
-        stamp: Stamp(fields.integer()?),
+        id: TradeId(row.integer("trade_id")?),
+        aggregate: AggregateTradeId(row.integer("aggregate_trade_id")?),
+        price: Price(row.integer("price")?),
+        quantity: Quantity(row.integer("quantity")?),
+        quote: row.amount("quote_quantity")?,
+        buyer_is_maker: Side::parse(row.text("taker_side")?)? == Side::Sell,
+        maker_order: OrderId(row.integer("maker_order_id")?),
+        taker_order: OrderId(row.integer("taker_order_id")?),
+        stamp: Stamp(row.integer("time")?),
     })
 }
 
-fn fill(row: &[Value<'_>], ids: &Ids) -> Option<Fill> {
-    let mut fields = Fields::of(row);
-    fields.skip(2);
-    let (trade, is_maker) = (TradeId(fields.integer()?), fields.flag()?);
-    let order = OrderId(fields.integer()?);
-    let list = OrderListId(fields.maybe_integer()?.unwrap_or(0));
-    fields.skip(1);
+fn fill(row: Row<'_>, ids: &Ids) -> Option<Fill> {
     Some(Fill {
-        trade,
-        is_maker,
-        order,
-        list,
-        side: Side::parse(fields.text()?)?,
-        price: Price(fields.integer()?),
-        quantity: Quantity(fields.integer()?),
-        quote: fields.amount()?,
-        commission: fields.amount()?,
-        commission_asset: ids.asset(fields.text()?)?,
-        stamp: Stamp(fields.integer()?),
+        trade: TradeId(row.integer("trade_id")?),
+        is_maker: row.flag("is_maker")?,
+        order: OrderId(row.integer("order_id")?),
+        list: OrderListId(row.maybe_integer("order_list_id")?.unwrap_or(0)),
+        side: Side::parse(row.text("side")?)?,
+        price: Price(row.integer("price")?),
+        quantity: Quantity(row.integer("quantity")?),
+        quote: row.amount("quote_quantity")?,
+        commission: row.amount("commission")?,
+        commission_asset: ids.asset(row.text("commission_asset")?)?,
+        stamp: Stamp(row.integer("time")?),
     })
 }
 

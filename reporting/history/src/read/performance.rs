@@ -13,7 +13,7 @@ use protocol::{
 use super::error::Error;
 use crate::database::Database;
 use crate::tables::*;
-use crate::value::{Fields, quoted};
+use crate::value::{Row, quoted};
 
 const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 /// The number of trades of a symbol that are read at once.
@@ -121,27 +121,25 @@ impl Day<'_> {
         &mut self,
         table: &'static Table,
         only: &str,
-        row: impl Fn(&mut Fields<'_, '_>) -> Option<T>,
+        read: impl Fn(Row<'_>) -> Option<T>,
     ) -> Result<Vec<T>, Error> {
         let mut rows = Vec::new();
-        self.database.read(table, only, &mut |values| {
-            row(&mut Fields::of(values)).map(|it| rows.push(it))
-        })?;
+        self.database.read(table, only, &mut |row| read(row).map(|value| rows.push(value)))?;
         Ok(rows)
     }
 
     fn define_symbols(&mut self) -> Result<Vec<Symbol>, Error> {
-        let assets =
-            self.rows(&ASSETS, "", |it| Some((it.text()?.to_owned(), AssetId(it.small()?))))?;
+        let assets = self.rows(&ASSETS, "", |row| {
+            Some((row.text("asset")?.to_owned(), AssetId(row.small("asset_id")?)))
+        })?;
         let assets = BTreeMap::from_iter(assets);
         assets.iter().for_each(|(name, id)| self.tracker.define_asset(*id, name));
-        let symbols = self.rows(&INSTRUMENTS, "", |it| {
-            let (name, id) = (it.text()?.to_owned(), InstrumentId(it.small()?));
+        let symbols = self.rows(&INSTRUMENTS, "", |row| {
             Some(Symbol {
-                id,
-                name,
-                base: *assets.get(it.text()?)?,
-                quote: *assets.get(it.text()?)?,
+                id: InstrumentId(row.small("instrument_id")?),
+                name: row.text("symbol")?.to_owned(),
+                base: *assets.get(row.text("base_asset")?)?,
+                quote: *assets.get(row.text("quote_asset")?)?,
             })
         })?;
         symbols
@@ -153,8 +151,8 @@ impl Day<'_> {
 
     /// Returns whether `quote` is the wallet of a contract.
     fn define_contracts(&mut self, symbols: &[Symbol], quote: &str) -> Result<bool, Error> {
-        let contracts = self.rows(&CONTRACTS, "", |it| {
-            let name = it.text()?;
+        let contracts = self.rows(&CONTRACTS, "", |row| {
+            let name = row.text("symbol")?;
             symbols.iter().find(|it| it.name == name)
         })?;
         contracts.iter().for_each(|it| self.tracker.define_contract(it.id, it.quote));
@@ -176,7 +174,7 @@ impl Day<'_> {
                 self.of_account
             );
             for [_, (.., step)] in
-                self.rows(&POSITION_CHANGES, &only, |it| change(it, contract.id))?
+                self.rows(&POSITION_CHANGES, &only, |row| change(row, contract.id))?
             {
                 if let WalletStep::Position(last, _) = step
                     && !last.position.is_flat()
@@ -201,29 +199,24 @@ impl Day<'_> {
         let end = start + DAY_NS;
         let only = format!("symbol = {symbol} AND opened_ns >= {start} AND opened_ns < {end}");
         let mut marks = self.rows(&MARK_PRICES, &only, mark_price)?;
-        let changes = self.rows(&MARK_CHANGES, &only.replace("opened_ns", "time_ns"), |it| {
-            it.skip(1);
-            let sequence = it.integer()?;
-            it.skip(1);
-            let mark = WalletStep::Mark(id, Price(it.integer()?));
-            Some((Stamp(it.integer()?), sequence, mark))
+        let changes = self.rows(&MARK_CHANGES, &only.replace("opened_ns", "time_ns"), |row| {
+            let sequence = row.integer("sequence")?;
+            let mark = WalletStep::Mark(id, Price(row.integer("mark_price")?));
+            Some((Stamp(row.integer("time")?), sequence, mark))
         })?;
         // Before schema version 3, only the last mark of each minute was kept.
         marks.retain(|it| changes.first().is_none_or(|first| it.0 < first.0));
         steps.extend(changes);
         steps.extend(marks.into_iter().map(|(time, mark)| (time, 0, WalletStep::Mark(id, mark))));
         let only = format!("{} AND symbol = {symbol}", self.of_day);
-        let liquidations = self.rows(&LIQUIDATIONS, &only, |it| {
-            it.skip(2);
-            let sequence = it.integer()?;
-            it.skip(8);
-            let order = it.maybe_integer()?.map(OrderId);
-            it.skip(3);
-            Some((Stamp(it.integer()?), sequence, WalletStep::Liquidation(id, order)))
+        let liquidations = self.rows(&LIQUIDATIONS, &only, |row| {
+            let sequence = row.integer("sequence")?;
+            let order = row.maybe_integer("order_id")?.map(OrderId);
+            Some((Stamp(row.integer("time")?), sequence, WalletStep::Liquidation(id, order)))
         })?;
         steps.extend(liquidations);
         steps.extend(
-            self.rows(&POSITION_CHANGES, &only, |it| change(it, id))?.into_iter().flatten(),
+            self.rows(&POSITION_CHANGES, &only, |row| change(row, id))?.into_iter().flatten(),
         );
         Ok(())
     }
@@ -278,39 +271,31 @@ impl Day<'_> {
         let takers = format!(
             "order_id IN (SELECT order_id FROM executions WHERE {of_day} AND NOT is_maker)"
         );
-        let stops = BTreeMap::from_iter(self.rows(&ORDERS, &takers, |it| {
-            let order = OrderId(it.integer()?);
-            it.skip(8);
-            let stop_price = Price(it.integer()?);
-            it.skip(16);
+        let stops = BTreeMap::from_iter(self.rows(&ORDERS, &takers, |row| {
+            let order = OrderId(row.integer("order_id")?);
+            let stop_price = Price(row.integer("stop_price")?);
             Some((
                 order,
                 Some(stop_price)
                     .filter(|price| !price.is_zero())
-                    .filter(|_| it.maybe_integer() == Some(None)),
+                    .filter(|_| row.maybe_integer("trailing_delta") == Some(None)),
             ))
         })?);
         let ids = BTreeMap::from_iter(symbols.iter().map(|it| (it.name.as_str(), it.id)));
-        let rows = self.rows(&EXECUTIONS, &of_day, |it| {
-            it.skip(1);
-            let (instrument, trade) = (*ids.get(it.text()?)?, it.integer()?);
-            let (is_maker, order) = (it.flag()?, OrderId(it.integer()?));
-            it.skip(2);
-            let (side, price, quantity) =
-                (Side::parse(it.text()?)?, Price(it.integer()?), Quantity(it.integer()?));
-            it.skip(1);
-            let (commission, commission_asset) = (it.amount()?, *assets.get(it.text()?)?);
-            let (time, expected) = (Stamp(it.integer()?), stops.get(&order).copied().flatten());
+        let rows = self.rows(&EXECUTIONS, &of_day, |row| {
+            let trade = row.integer("trade_id")?;
+            let order = OrderId(row.integer("order_id")?);
+            let expected = stops.get(&order).copied().flatten();
             let fill = Fill {
-                time,
-                instrument,
+                time: Stamp(row.integer("time")?),
+                instrument: *ids.get(row.text("symbol")?)?,
                 order,
-                side,
-                is_maker,
-                price,
-                quantity,
-                commission,
-                commission_asset,
+                side: Side::parse(row.text("side")?)?,
+                is_maker: row.flag("is_maker")?,
+                price: Price(row.integer("price")?),
+                quantity: Quantity(row.integer("quantity")?),
+                commission: row.amount("commission")?,
+                commission_asset: *assets.get(row.text("commission_asset")?)?,
                 expected,
                 wait: None,
             };
@@ -328,13 +313,13 @@ impl Day<'_> {
             "cause IN ('opening', 'deposit', 'withdrawal', 'prevented match', 'wallet transfer')";
         let (only, assets) =
             (format!("{} AND {causes} ORDER BY sequence, line", self.of_day), self.assets.clone());
-        let rows = self.rows(&LEDGER, &only, |it| {
-            it.skip(1);
-            let (asset, sequence) = (*assets.get(it.text()?)?, it.integer()?);
-            it.skip(2);
-            let amount = it.amount()?;
-            it.skip(5);
-            Some(Transfer { sequence, time: Stamp(it.integer()?), asset, amount })
+        let rows = self.rows(&LEDGER, &only, |row| {
+            Some(Transfer {
+                sequence: row.integer("sequence")?,
+                time: Stamp(row.integer("time")?),
+                asset: *assets.get(row.text("asset")?)?,
+                amount: row.amount("change")?,
+            })
         });
         rows.map(VecDeque::from)
     }
@@ -343,7 +328,7 @@ impl Day<'_> {
     fn open_balances(&mut self) -> Result<BTreeSet<AssetId>, Error> {
         let of_account = self.of_account.clone();
         let names =
-            self.rows(&BALANCES, &of_account, |it| it.text().and(it.text()).map(str::to_owned))?;
+            self.rows(&BALANCES, &of_account, |row| row.text("asset").map(str::to_owned))?;
         let (mut held, mut has_balance) = (BTreeSet::new(), false);
         for name in names {
             let Some(&asset) = self.assets.get(&name) else { continue };
@@ -352,10 +337,8 @@ impl Day<'_> {
                 quoted(&name),
                 self.start
             );
-            let balance = self.rows(&LEDGER, &only, |it| {
-                it.skip(6);
-                Some(it.amount()? + it.amount()?)
-            })?;
+            let balance =
+                self.rows(&LEDGER, &only, |row| Some(row.amount("free")? + row.amount("locked")?))?;
             balance.iter().for_each(|it| self.tracker.transfer(asset, *it));
             has_balance |= !balance.is_empty();
             held.insert(asset);
@@ -375,13 +358,14 @@ impl Day<'_> {
                 quoted(&symbol.name),
                 self.start
             );
-            let candles = self.rows(&CANDLES, &only, |it| {
-                it.skip(2);
-                let opened = it.integer()?;
-                it.skip(3);
-                let close = Price(it.integer()?);
-                it.skip(5);
-                Some((opened, close, it.integer()?..it.integer()? + 1))
+            let candles = self.rows(&CANDLES, &only, |row| {
+                let opened = row.integer("opened")?;
+                let close = Price(row.integer("close")?);
+                Some((
+                    opened,
+                    close,
+                    row.integer("first_trade_id")?..row.integer("last_trade_id")? + 1,
+                ))
             })?;
             if let Some((_, close, _)) = candles.iter().find(|it| it.0 < self.start) {
                 self.tracker.set_price(symbol.id, *close);
@@ -473,9 +457,7 @@ impl Day<'_> {
         let (only, mut counts) =
             (format!("{} AND {commands} AND part <> 'cancel'", self.of_day), BTreeMap::new());
         self.database.read(&REJECTIONS, &only, &mut |row| {
-            let mut fields = Fields::of(row);
-            fields.skip(3);
-            *counts.entry(fields.text()?.to_owned()).or_default() += 1;
+            *counts.entry(row.text("reason")?.to_owned()).or_default() += 1;
             Some(())
         })?;
         Ok(counts
@@ -486,41 +468,38 @@ impl Day<'_> {
 }
 
 /// Reads a row of `mark_prices`.
-fn mark_price(fields: &mut Fields<'_, '_>) -> Option<(Stamp, Price)> {
-    fields.skip(2);
-    let mark = Price(fields.integer()?);
-    fields.skip(2);
-    Some((Stamp(fields.integer()?), mark))
+fn mark_price(row: Row<'_>) -> Option<(Stamp, Price)> {
+    let mark = Price(row.integer("mark_price")?);
+    Some((Stamp(row.integer("updated")?), mark))
 }
 
 /// Reads a row of `position_changes` as its mark price and its change.
-fn change(fields: &mut Fields<'_, '_>, id: InstrumentId) -> Option<[(Stamp, u64, WalletStep); 2]> {
-    fields.skip(2);
-    let sequence = fields.integer()?;
-    fields.skip(1);
+fn change(row: Row<'_>, id: InstrumentId) -> Option<[(Stamp, u64, WalletStep); 2]> {
+    let sequence = row.integer("sequence")?;
     let change = PositionChanged {
         account: AccountId::NONE,
         instrument: id,
-        position_side: PositionSide::parse(fields.text()?)?,
-        cause: PositionCause::parse(fields.text()?)?,
+        position_side: PositionSide::parse(row.text("position_side")?)?,
+        cause: PositionCause::parse(row.text("cause")?)?,
         position: Position {
-            quantity: fields.amount()?,
-            cost: fields.amount()?,
+            quantity: row.amount("quantity")?,
+            cost: row.amount("cost")?,
             ..Position::default()
         },
-        realised: fields.amount()?,
-        payment: fields.amount()?,
+        realised: row.amount("realized_profit")?,
+        payment: row.amount("payment")?,
     };
-    let step = WalletStep::Position(change, fields.maybe_integer()?);
-    let (mark, time) = (WalletStep::Mark(id, Price(fields.integer()?)), Stamp(fields.integer()?));
+    let step = WalletStep::Position(change, row.maybe_integer("trade_id")?);
+    let mark = WalletStep::Mark(id, Price(row.integer("mark_price")?));
+    let time = Stamp(row.integer("time")?);
     Some([(time, sequence, mark), (time, sequence, step)])
 }
 
-fn trade(fields: &mut Fields<'_, '_>) -> Option<Trade> {
-    fields.skip(1);
-    let id = fields.integer()?;
-    fields.skip(1);
-    let price = Price(fields.integer()?);
-    fields.skip(5);
-    Some(Trade { id, price, time: Stamp(fields.integer()?), sequence: fields.integer()? })
+fn trade(row: Row<'_>) -> Option<Trade> {
+    Some(Trade {
+        id: row.integer("trade_id")?,
+        price: Price(row.integer("price")?),
+        time: Stamp(row.integer("time")?),
+        sequence: row.integer("sequence")?,
+    })
 }

@@ -93,7 +93,7 @@ pub(crate) fn export(
                     return None;
                 }
             }
-            sink.row(row).map_err(|error| failed = Some(error)).ok()
+            sink.row(row.values).map_err(|error| failed = Some(error)).ok()
         });
         if let Some(error) = failed {
             return Err(error);
