@@ -1,6 +1,7 @@
 //! The file `DIR/log/durable`: the durable positions of both logs, and the command log's commit position.
 
-use crate::facts_file::{Facts, FactsDecoder, FactsEncoder, FactsFile};
+use crate::bytes::{Fields, FieldsMut};
+use crate::facts_file::{Facts, FactsFile};
 use crate::segment::Identity;
 
 /// The newest format that this build writes and reads.
@@ -97,7 +98,7 @@ impl Facts for DurableFacts {
         if self.cluster.is_some() { 2 } else { 1 }
     }
 
-    fn put(&self, fields: &mut FactsEncoder<'_>) {
+    fn put(&self, fields: &mut FieldsMut<'_>) {
         fields.u128(self.boot_id).u64(self.term).u64(self.vote);
         fields.u64(self.index).u64(self.position).u64(self.events_position);
         let Some(cluster) = &self.cluster else { return };
@@ -108,11 +109,7 @@ impl Facts for DurableFacts {
         }
     }
 
-    fn take(
-        identity: Identity,
-        format: u32,
-        fields: &mut FactsDecoder<'_>,
-    ) -> Option<DurableFacts> {
+    fn take(identity: Identity, format: u32, fields: &mut Fields<'_>) -> Option<DurableFacts> {
         let mut facts = DurableFacts {
             identity,
             boot_id: fields.u128()?,

@@ -25,45 +25,8 @@ pub trait Facts: Copy + PartialEq {
     /// The oldest format that can hold this value, so that older builds can read it where possible.
     fn format(&self) -> u32;
     /// Writes the fields that follow the generation.
-    fn put(&self, fields: &mut FactsEncoder<'_>);
-    fn take(identity: Identity, format: u32, fields: &mut FactsDecoder<'_>) -> Option<Self>;
-}
-
-/// Writes the fields of a copy that follow its generation.
-pub struct FactsEncoder<'a>(FieldsMut<'a>);
-
-impl FactsEncoder<'_> {
-    pub(crate) fn u64(&mut self, value: u64) -> &mut Self {
-        self.0.u64(value);
-        self
-    }
-
-    pub(crate) fn u128(&mut self, value: u128) -> &mut Self {
-        self.0.u128(value);
-        self
-    }
-
-    pub(crate) fn bytes<const N: usize>(&mut self, value: [u8; N]) -> &mut Self {
-        self.0.put(value);
-        self
-    }
-}
-
-/// Reads the fields of a copy that follow its generation.
-pub struct FactsDecoder<'a>(Fields<'a>);
-
-impl FactsDecoder<'_> {
-    pub(crate) fn u64(&mut self) -> Option<u64> {
-        self.0.u64()
-    }
-
-    pub(crate) fn u128(&mut self) -> Option<u128> {
-        self.0.u128()
-    }
-
-    pub(crate) fn bytes<const N: usize>(&mut self) -> Option<[u8; N]> {
-        self.0.take()
-    }
+    fn put(&self, fields: &mut FieldsMut<'_>);
+    fn take(identity: Identity, format: u32, fields: &mut Fields<'_>) -> Option<Self>;
 }
 
 /// The open file.
@@ -213,7 +176,7 @@ fn encode<F: Facts>(facts: &F, generation: u64) -> [u8; FACTS_LENGTH] {
     fields.put(F::MAGIC).u32(facts.format()).u32(0);
     fields.u128(facts.identity().cluster).u32(facts.identity().node).u32(0);
     fields.u64(generation);
-    facts.put(&mut FactsEncoder(fields));
+    facts.put(&mut fields);
     seal(&mut bytes);
     bytes
 }
@@ -244,7 +207,7 @@ fn decode_fields<F: Facts>(format: u32, mut fields: Fields<'_>) -> Option<(u64, 
     let identity = Identity { cluster: fields.u128()?, node: fields.u32()? };
     fields.u32()?;
     let generation = fields.u64()?;
-    Some((generation, F::take(identity, format, &mut FactsDecoder(fields))?))
+    Some((generation, F::take(identity, format, &mut fields)?))
 }
 
 /// Returns the generation, facts and offset of the newest valid copy.

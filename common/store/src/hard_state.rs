@@ -1,7 +1,8 @@
 //! The file `DIR/log/promises`: this node's member id and Raft hard state. It is separate from the durable
 //! facts so that a vote never waits for a flush.
 
-use crate::facts_file::{Facts, FactsDecoder, FactsEncoder, FactsFile};
+use crate::bytes::{Fields, FieldsMut};
+use crate::facts_file::{Facts, FactsFile};
 use crate::segment::Identity;
 
 /// The newest format that this build writes and reads.
@@ -77,7 +78,7 @@ impl Facts for HardStateFacts {
         1
     }
 
-    fn put(&self, fields: &mut FactsEncoder<'_>) {
+    fn put(&self, fields: &mut FieldsMut<'_>) {
         fields.u128(self.boot_id).u64(u64::from(self.is_durable));
         fields.u64(self.history).u64(self.founder).u64(self.founded_index);
         fields.u64(self.term).u64(self.vote);
@@ -88,7 +89,7 @@ impl Facts for HardStateFacts {
         fields.u64(self.lost_member);
     }
 
-    fn take(identity: Identity, _: u32, fields: &mut FactsDecoder<'_>) -> Option<HardStateFacts> {
+    fn take(identity: Identity, _: u32, fields: &mut Fields<'_>) -> Option<HardStateFacts> {
         let mut facts = HardStateFacts {
             identity,
             boot_id: fields.u128()?,

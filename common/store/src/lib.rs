@@ -89,6 +89,7 @@ pub mod times;
 mod unmap;
 pub mod writer;
 
+pub use bytes::Fields;
 pub use cache::{CacheReader, FrameCache};
 pub use durable::{ClusterFacts, Durable, DurableFacts, Members};
 pub use error::Error;

@@ -5,8 +5,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::bytes::{Fields, FieldsMut};
 use crate::error::Error;
-use crate::facts_file::{Facts, FactsDecoder, FactsEncoder, FactsFile};
+use crate::facts_file::{Facts, FactsFile};
 use crate::segment::Identity;
 use crate::storage::Storage;
 
@@ -71,19 +72,19 @@ impl Facts for ReporterPosition {
         1
     }
 
-    fn put(&self, fields: &mut FactsEncoder<'_>) {
+    fn put(&self, fields: &mut FieldsMut<'_>) {
         fields.u64(self.events_position).u64(self.commands_position);
-        fields.u64(self.sequence).u64(self.stamp).bytes(self.name);
+        fields.u64(self.sequence).u64(self.stamp).put(self.name);
     }
 
-    fn take(identity: Identity, _: u32, fields: &mut FactsDecoder<'_>) -> Option<ReporterPosition> {
+    fn take(identity: Identity, _: u32, fields: &mut Fields<'_>) -> Option<ReporterPosition> {
         Some(ReporterPosition {
             identity,
             events_position: fields.u64()?,
             commands_position: fields.u64()?,
             sequence: fields.u64()?,
             stamp: fields.u64()?,
-            name: fields.bytes()?,
+            name: fields.take()?,
         })
     }
 }

@@ -9,8 +9,8 @@
 //! Kinds from 128 up belong to the host, which filters them out first.
 
 use raft::eraftpb::{Entry, EntryType, Message, MessageType};
-use store::ProcessStart;
 use store::hard_state::STARTS_MAX;
+use store::{Fields, ProcessStart};
 
 /// The longest message that is read.
 pub const MESSAGE_LENGTH_MAX: usize = 2 << 20;
@@ -176,51 +176,51 @@ pub(crate) fn read(bytes: &[u8]) -> Option<PeerMessage<'_>> {
         return None;
     }
     let (kind, rest) = bytes.split_first()?;
-    let mut fields = Fields(rest);
+    let fields = &mut Fields::new(rest);
     let incoming = match *kind {
-        RAFT => PeerMessage::Raft(Box::new(read_raft(&mut fields)?)),
+        RAFT => PeerMessage::Raft(Box::new(read_raft(fields)?)),
         FORWARD => return Some(PeerMessage::Forward(rest)),
-        GREETING => PeerMessage::Greeting(Box::new(read_greeting(&mut fields)?)),
+        GREETING => PeerMessage::Greeting(Box::new(read_greeting(fields)?)),
         REJECTION => {
-            let rejection = match fields.byte()? {
-                1 => PeerRejection::Copy,
-                2 => PeerRejection::Removed,
-                3 => PeerRejection::OtherHistory,
+            let rejection = match fields.take()? {
+                [1] => PeerRejection::Copy,
+                [2] => PeerRejection::Removed,
+                [3] => PeerRejection::OtherHistory,
                 _ => return None,
             };
-            PeerMessage::PeerRejection(rejection, fields.start()?)
+            PeerMessage::PeerRejection(rejection, read_start(fields)?)
         }
         _ => return None,
     };
-    fields.0.is_empty().then_some(incoming)
+    fields.rest().is_empty().then_some(incoming)
 }
 
 fn read_raft(fields: &mut Fields<'_>) -> Option<Message> {
     /// An entry takes at least its type, term, index and two lengths.
     const ENTRY_LENGTH_MIN: usize = 25;
-    let msg_type = *TYPES.get(usize::from(fields.byte()?))?;
-    let mut message = Message { msg_type, reject: fields.flag()?, ..Message::default() };
-    (message.to, message.from, message.term) =
-        (fields.read_u64()?, fields.read_u64()?, fields.read_u64()?);
-    (message.log_term, message.index) = (fields.read_u64()?, fields.read_u64()?);
-    (message.commit, message.commit_term) = (fields.read_u64()?, fields.read_u64()?);
-    message.reject_hint = fields.read_u64()?;
-    message.context = fields.bytes(CONTEXT_LENGTH_MAX)?.to_vec().into();
-    let count = fields.read_u32()? as usize;
-    if count > fields.0.len() / ENTRY_LENGTH_MIN {
+    let [kind] = fields.take()?;
+    let msg_type = *TYPES.get(usize::from(kind))?;
+    let mut message = Message { msg_type, reject: read_flag(fields)?, ..Message::default() };
+    (message.to, message.from, message.term) = (fields.u64()?, fields.u64()?, fields.u64()?);
+    (message.log_term, message.index) = (fields.u64()?, fields.u64()?);
+    (message.commit, message.commit_term) = (fields.u64()?, fields.u64()?);
+    message.reject_hint = fields.u64()?;
+    message.context = read_bytes(fields, CONTEXT_LENGTH_MAX)?.to_vec().into();
+    let count = fields.u32()? as usize;
+    if count > fields.rest().len() / ENTRY_LENGTH_MIN {
         return None;
     }
     let mut entries = Vec::with_capacity(count);
     for _ in 0..count {
         let mut entry = Entry::default();
-        let is_change = fields.flag()?;
+        let is_change = read_flag(fields)?;
         if is_change {
             entry.entry_type = EntryType::EntryConfChange;
         }
-        (entry.term, entry.index) = (fields.read_u64()?, fields.read_u64()?);
-        entry.context = fields.bytes(CONTEXT_LENGTH_MAX)?.to_vec().into();
+        (entry.term, entry.index) = (fields.u64()?, fields.u64()?);
+        entry.context = read_bytes(fields, CONTEXT_LENGTH_MAX)?.to_vec().into();
         let length_max = if is_change { CHANGE_LENGTH_MAX } else { MESSAGE_LENGTH_MAX };
-        entry.data = fields.bytes(length_max)?.to_vec().into();
+        entry.data = read_bytes(fields, length_max)?.to_vec().into();
         entries.push(entry);
     }
     message.entries = entries.into();
@@ -248,61 +248,34 @@ fn is_valid(message: &Message) -> bool {
 }
 
 fn read_greeting(fields: &mut Fields<'_>) -> Option<Greeting> {
-    let (is_member, wants_response) = (fields.flag()?, fields.flag()?);
+    let (is_member, wants_response) = (read_flag(fields)?, read_flag(fields)?);
     let mut greeting = Greeting { is_member, wants_response, ..Greeting::default() };
-    (greeting.history, greeting.founder) = (fields.read_u64()?, fields.read_u64()?);
-    (greeting.founded_index, greeting.former_history) = (fields.read_u64()?, fields.read_u64()?);
-    greeting.log_end = (fields.read_u64()?, fields.read_u64()?);
-    greeting.members_index = fields.read_u64()?;
+    (greeting.history, greeting.founder) = (fields.u64()?, fields.u64()?);
+    (greeting.founded_index, greeting.former_history) = (fields.u64()?, fields.u64()?);
+    greeting.log_end = (fields.u64()?, fields.u64()?);
+    greeting.members_index = fields.u64()?;
     for start in std::iter::once(&mut greeting.start).chain(&mut greeting.starts) {
-        *start = fields.start()?;
+        *start = read_start(fields)?;
     }
     Some(greeting)
 }
 
-/// Reads fields one after another. Each method returns `None` at the end of the bytes.
-struct Fields<'a>(&'a [u8]);
-
-impl<'a> Fields<'a> {
-    fn take(&mut self, length: usize) -> Option<&'a [u8]> {
-        let (field, rest) = self.0.split_at_checked(length)?;
-        self.0 = rest;
-        Some(field)
+fn read_flag(fields: &mut Fields<'_>) -> Option<bool> {
+    match fields.take()? {
+        [0] => Some(false),
+        [1] => Some(true),
+        _ => None,
     }
+}
 
-    fn byte(&mut self) -> Option<u8> {
-        self.take(1)?.first().copied()
-    }
+fn read_start(fields: &mut Fields<'_>) -> Option<ProcessStart> {
+    Some(ProcessStart { member: fields.u64()?, number: fields.u64()?, nonce: fields.u64()? })
+}
 
-    fn flag(&mut self) -> Option<bool> {
-        match self.byte()? {
-            0 => Some(false),
-            1 => Some(true),
-            _ => None,
-        }
-    }
-
-    fn read_u32(&mut self) -> Option<u32> {
-        self.take(4)?.try_into().ok().map(u32::from_le_bytes)
-    }
-
-    fn read_u64(&mut self) -> Option<u64> {
-        self.take(8)?.try_into().ok().map(u64::from_le_bytes)
-    }
-
-    fn start(&mut self) -> Option<ProcessStart> {
-        Some(ProcessStart {
-            member: self.read_u64()?,
-            number: self.read_u64()?,
-            nonce: self.read_u64()?,
-        })
-    }
-
-    /// A length, then so many bytes.
-    fn bytes(&mut self, length_max: usize) -> Option<&'a [u8]> {
-        let length = self.read_u32()? as usize;
-        if length > length_max { None } else { self.take(length) }
-    }
+/// A length, then so many bytes.
+fn read_bytes<'a>(fields: &mut Fields<'a>, length_max: usize) -> Option<&'a [u8]> {
+    let length = fields.u32()? as usize;
+    if length > length_max { None } else { fields.bytes(length) }
 }
 
 #[cfg(test)]

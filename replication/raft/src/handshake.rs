@@ -25,6 +25,7 @@ use protocol::rules::{
 };
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
 use ring::hmac;
+use store::Fields;
 
 use crate::NodeId;
 use crate::encryption::{Channel, Encryption, TlsConfig, TlsSession};
@@ -207,13 +208,11 @@ impl Hello {
 
     /// `None` if the hello is of another version, or the bytes are not a hello.
     fn read(bytes: &[u8; HELLO_LENGTH]) -> Option<Hello> {
-        let (_, rest) = bytes.split_first_chunk::<12>()?;
-        let (node, rest) = rest.split_first_chunk()?;
-        let (cluster, rest) = rest.split_first_chunk()?;
+        let mut fields = Fields::new(&bytes[12..]);
         let hello = Hello {
-            node: NodeId(u32::from_le_bytes(*node)),
-            cluster: u128::from_le_bytes(*cluster),
-            nonce: *rest.first_chunk()?,
+            node: NodeId(fields.u32()?),
+            cluster: fields.u128()?,
+            nonce: fields.take()?,
             rules: 0,
         };
         SCHEMAS

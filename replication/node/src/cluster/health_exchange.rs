@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use replication::NodeId;
-use store::Error;
+use store::{Error, Fields};
 use tracing::{error, warn};
 
 use super::clocks::Clocks;
@@ -55,27 +55,16 @@ fn put(
 
 /// `None` if the message is not a health report.
 fn read(message: &[u8], clock: u64) -> Option<Health> {
-    let (clock_there, rest) = message.strip_prefix(&[KIND])?.split_first_chunk()?;
-    let (version, rest) = rest.split_first_chunk::<VERSION_LENGTH>()?;
-    let (venue, rest) = rest.split_first_chunk()?;
-    let (first_index, rest) = rest.split_first_chunk()?;
-    let (last_index, rest) = rest.split_first_chunk()?;
-    let span = IndexRange {
-        first_index: u64::from_le_bytes(*first_index),
-        last_index: u64::from_le_bytes(*last_index),
-    };
-    let version = version.iter().take_while(|byte| byte.is_ascii_graphic());
-    let hashes = rest.chunks_exact(16).take(HASHES).filter_map(|pair| {
-        let (sequence, hash) = pair.split_first_chunk()?;
-        Some((u64::from_le_bytes(*sequence), u64::from_le_bytes(*hash.first_chunk()?)))
-    });
+    let mut fields = Fields::new(message.strip_prefix(&[KIND])?);
+    let clock_there = fields.u64()?;
+    let version = fields.take::<VERSION_LENGTH>()?;
     Some(Health {
-        clock_offset: u64::from_le_bytes(*clock_there).wrapping_sub(clock).cast_signed(),
+        clock_offset: clock_there.wrapping_sub(clock).cast_signed(),
         skewed_reports: 0,
-        version: version.map(|byte| char::from(*byte)).collect(),
-        venue: u64::from_le_bytes(*venue),
-        span,
-        hashes: hashes.collect(),
+        version: version.into_iter().take_while(u8::is_ascii_graphic).map(char::from).collect(),
+        venue: fields.u64()?,
+        span: IndexRange { first_index: fields.u64()?, last_index: fields.u64()? },
+        hashes: (0..HASHES).map_while(|_| fields.u64().zip(fields.u64())).collect(),
         is_equal: None,
     })
 }

@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
 use replication::NodeId;
+use store::Fields;
 
 use super::health::NodeStatus;
 
@@ -112,15 +113,14 @@ impl StatusExchange {
             return None;
         }
         let (words, rest) = rest.split_first_chunk::<48>()?;
-        let words: [[u8; 8]; 6] = words.as_chunks().0.try_into().ok()?;
-        let [rules, executed, halted_at, term, index, secrets] = words.map(u64::from_le_bytes);
+        let mut fields = Fields::new(words);
         let bits = *rest.first()?;
         peer.status = Some(NodeStatus {
-            rules: u32::try_from(rules).ok()?,
-            executed,
-            halted_at,
-            log_end: (term, index),
-            secrets,
+            rules: u32::try_from(fields.u64()?).ok()?,
+            executed: fields.u64()?,
+            halted_at: fields.u64()?,
+            log_end: (fields.u64()?, fields.u64()?),
+            secrets: fields.u64()?,
             is_disk_full: bits & DISK_FULL != 0,
             is_disk_hung: bits & DISK_HUNG != 0,
             is_data_missing: bits & DATA_MISSING != 0,

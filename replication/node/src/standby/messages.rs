@@ -7,7 +7,7 @@ use std::time::Duration;
 use protocol::epoch::{Epochs, Fenced, PROMOTIONS_MAX, Promoted};
 use protocol::{Sequence, Stamp};
 use status::FollowState;
-use store::Tail;
+use store::{Fields, Tail};
 
 const STATUS: u8 = 1;
 const COMPARE: u8 = 2;
@@ -211,7 +211,7 @@ impl Message {
 
     pub(super) fn decode(message: &[u8]) -> Option<Message> {
         let (kind, rest) = message.split_first()?;
-        let mut numbers = Numbers(rest);
+        let mut numbers = Numbers(Fields::new(rest));
         Some(match *kind {
             STATUS => Message::Status(Box::new(PeerStatus::read(&mut numbers)?)),
             COMPARE => Message::Compare(numbers.point()?),
@@ -223,9 +223,10 @@ impl Message {
             FRAMES => Message::Frames(rest.to_vec()),
             FENCE => Message::Fence { successor: numbers.next()? },
             FETCH_SNAPSHOT => Message::FetchSnapshot,
-            SNAPSHOT_PART => {
-                Message::SnapshotPart { total_bytes: numbers.next()?, bytes: numbers.0.to_vec() }
-            }
+            SNAPSHOT_PART => Message::SnapshotPart {
+                total_bytes: numbers.next()?,
+                bytes: numbers.0.rest().to_vec(),
+            },
             _ => return None,
         })
     }
@@ -236,13 +237,11 @@ fn index_of<T: PartialEq>(all: &[T], value: &T) -> u64 {
 }
 
 /// The unread part of a message.
-struct Numbers<'a>(&'a [u8]);
+struct Numbers<'a>(Fields<'a>);
 
 impl Numbers<'_> {
     fn next(&mut self) -> Option<u64> {
-        let (number, rest) = self.0.split_first_chunk()?;
-        self.0 = rest;
-        Some(u64::from_le_bytes(*number))
+        self.0.u64()
     }
 
     fn one_of<T: Copy>(&mut self, all: &[T]) -> Option<T> {
@@ -251,9 +250,7 @@ impl Numbers<'_> {
 
     fn text(&mut self) -> Option<String> {
         let length = usize::try_from(self.next()?).ok()?;
-        let (text, rest) = self.0.split_at_checked(length)?;
-        self.0 = rest;
-        String::from_utf8(text.to_vec()).ok()
+        String::from_utf8(self.0.bytes(length)?.to_vec()).ok()
     }
 
     fn settings(&mut self) -> Option<BTreeMap<String, String>> {
