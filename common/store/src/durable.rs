@@ -2,7 +2,7 @@
 
 use crate::bytes::{Fields, FieldsMut};
 use crate::facts_file::{Facts, FactsFile};
-use crate::segment::Identity;
+use crate::segment::{Identity, Tail};
 
 /// The newest format that this build writes and reads.
 pub const DURABLE_FORMAT: u32 = 2;
@@ -28,6 +28,20 @@ pub struct DurableFacts {
     pub events_position: u64,
     /// `None` if the node was never in a cluster; then its entire command log is committed.
     pub cluster: Option<ClusterFacts>,
+}
+
+impl DurableFacts {
+    /// The facts of a single node whose logs are on disk up to these tails, as of this boot.
+    pub fn at(identity: Identity, commands: &Tail, events: &Tail) -> DurableFacts {
+        DurableFacts {
+            identity,
+            boot_id: platform::boot_id(),
+            index: commands.index,
+            position: commands.position,
+            events_position: events.position,
+            ..DurableFacts::default()
+        }
+    }
 }
 
 /// The node's committed cluster state.

@@ -103,7 +103,8 @@ fn lock_holder(pid: u32) -> String {
 }
 
 impl Error {
-    pub(crate) fn io(action: &'static str, file: &Path) -> impl FnOnce(io::Error) -> Error {
+    /// Returns the conversion of an error that this action on a file has had.
+    pub fn io(action: &'static str, file: &Path) -> impl FnOnce(io::Error) -> Error {
         move |source| match source.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
                 Error::NoSpace { file: file.to_owned(), source }

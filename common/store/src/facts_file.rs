@@ -73,6 +73,19 @@ impl<F: Facts> FactsFile<F> {
         Ok(FactsFile { file, path, facts: *facts, generation, stopped: false })
     }
 
+    /// Opens the file of the node in `initial`, or makes it with those facts.
+    pub fn open_or_create(
+        storage: &dyn Storage,
+        directory: &Path,
+        initial: &F,
+    ) -> Result<Self, Error> {
+        storage.create_directory(directory).map_err(Error::io("create", directory))?;
+        if Self::exists(storage, directory)? {
+            return Self::open(storage, directory, initial.identity());
+        }
+        Self::create(storage, directory, initial)
+    }
+
     /// Whether the folder has the file.
     pub fn exists(storage: &dyn Storage, directory: &Path) -> Result<bool, Error> {
         let names = storage.list(directory).map_err(Error::io("list", directory))?;

@@ -202,31 +202,13 @@ fn fill(
         let history = history.iter().filter(|(facts, _)| is_wanted(facts)).map(|(_, files)| files);
         copy_history_files(history, &data_dir.views, identity)?;
     }
-    write_durable(&data_dir, identity, &commands, &events)?;
+    Durable::create(&Disk, &data_dir.durable, &DurableFacts::at(identity, &commands, &events))?;
     panics::copy(data, into)?;
     if part.has_key {
         copy_key(data, into)?;
     }
     file.write(storage.as_ref(), into)?;
     Ok(last)
-}
-
-fn write_durable(
-    data_dir: &DataDir,
-    identity: Identity,
-    commands: &Tail,
-    events: &Tail,
-) -> Result<()> {
-    let durable = DurableFacts {
-        identity,
-        boot_id: platform::boot_id(),
-        index: commands.index,
-        position: commands.position,
-        events_position: events.position,
-        ..DurableFacts::default()
-    };
-    Durable::create(&Disk, &data_dir.durable, &durable)?;
-    Ok(())
 }
 
 /// Creates a data folder with only what cannot be made again: the commands, and the snapshot that they continue.
@@ -262,7 +244,7 @@ pub(crate) fn copy_commands(
     let empty_bytes = 2 * SEGMENT_HEADER_LENGTH as u64;
     create_log(&data_dir.log, (LogKind::Events, identity), empty_bytes, events)?.sync()?;
     copy_snapshots(&snapshots, &Disk::shared(), &data_dir.snapshots, identity, &|_| true)?;
-    write_durable(&data_dir, identity, &commands, &events)?;
+    Durable::create(&Disk, &data_dir.durable, &DurableFacts::at(identity, &commands, &events))?;
     copy_key(data, &new.0)?;
     file.write(&Disk, &new.0)?;
     new.finish(into)

@@ -74,14 +74,7 @@ fn fill(into: &Path, file: &NodeFile, facts: &SnapshotFacts, engine: &Engine) ->
         create_log(&data_dir.log, (kind, identity), SEGMENT_BYTES, start)?.sync()?;
     }
     Snapshots::open(Disk::shared(), &data_dir.snapshots, identity)?.write(facts, &state(engine))?;
-    let durable = DurableFacts {
-        identity,
-        boot_id: platform::boot_id(),
-        index: facts.index,
-        position: facts.commands_position,
-        events_position: facts.events_position,
-        ..DurableFacts::default()
-    };
+    let durable = DurableFacts::at(identity, &facts.commands_tail(), &facts.events_tail());
     Durable::create(&Disk, &data_dir.durable, &durable)?;
     file.write(&Disk, into)
 }

@@ -102,7 +102,12 @@ impl CommandLog {
         options: &CommandLogOptions,
         now: ClockReading,
     ) -> Result<(CommandLog, Recovery), Error> {
-        let durable = open_facts(storage.as_ref(), durable_directory, options)?;
+        let initial = DurableFacts {
+            identity: options.identity,
+            boot_id: options.boot_id,
+            ..DurableFacts::default()
+        };
+        let durable = Durable::open_or_create(storage.as_ref(), durable_directory, &initial)?;
         let in_memory = options.durability == Durability::Memory;
         let mut log = LogOptions::new(LogKind::Commands, options.identity, COMMAND_SCHEMA);
         log.schemas_readable = Command::SCHEMAS.to_vec();
@@ -118,10 +123,12 @@ impl CommandLog {
         let (writer, recovery) = Writer::open(storage, log_directory, log)?;
         let tail = recovery.tail;
         let flusher = Arc::new(Flusher::new(writer.syncer(), durable, FrameEnd::of(&tail)));
-        let thread = match options.flush_thread && !in_memory {
-            true => Some(start_thread(&flusher, options, log_directory)?),
-            false => None,
-        };
+        let mut thread = None;
+        if options.flush_thread && !in_memory {
+            let period = sync_period(options.durability, options.async_interval);
+            let started = FlushThread::start(Arc::clone(&flusher), period);
+            thread = Some(started.map_err(Error::io("start a thread for", log_directory))?);
+        }
         let mut tick = Vec::with_capacity(encoded_length::<Tick>());
         encode(&Tick { envelope: Envelope::INTERNAL }, &mut tick);
         let log = CommandLog {
@@ -356,38 +363,4 @@ impl CommandLogSyncer {
         let end = self.flusher.sync()?;
         self.flusher.store(end, Some(events_position))
     }
-}
-
-fn start_thread(
-    flusher: &Arc<Flusher>,
-    options: &CommandLogOptions,
-    directory: &Path,
-) -> Result<FlushThread, Error> {
-    let period = sync_period(options.durability, options.async_interval);
-    FlushThread::start(Arc::clone(flusher), period).map_err(|source| Error::Io {
-        action: "start a thread for",
-        file: directory.to_owned(),
-        source,
-    })
-}
-
-fn open_facts(
-    storage: &dyn Storage,
-    directory: &Path,
-    options: &CommandLogOptions,
-) -> Result<Durable, Error> {
-    storage.create_directory(directory).map_err(|source| Error::Io {
-        action: "create",
-        file: directory.to_owned(),
-        source,
-    })?;
-    if Durable::exists(storage, directory)? {
-        return Durable::open(storage, directory, options.identity);
-    }
-    let facts = DurableFacts {
-        identity: options.identity,
-        boot_id: options.boot_id,
-        ..DurableFacts::default()
-    };
-    Durable::create(storage, directory, &facts)
 }

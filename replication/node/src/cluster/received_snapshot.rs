@@ -222,32 +222,17 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
         ..members
     };
     let durable = DurableFacts {
-        identity: shared.identity,
-        boot_id: platform::boot_id(),
-        index: facts.index,
-        position: facts.commands_position,
-        events_position: facts.events_position,
         cluster: in_cluster.then_some(committed),
-        ..DurableFacts::default()
+        ..DurableFacts::at(shared.identity, &facts.commands_tail(), &facts.events_tail())
     };
-    match Durable::exists(storage.as_ref(), &data_dir.durable)? {
-        true => {
-            Durable::open(storage.as_ref(), &data_dir.durable, shared.identity)?.store(&durable)?;
-        }
-        false => drop(Durable::create(storage.as_ref(), &data_dir.durable, &durable)?),
-    }
-    Ok(())
+    Ok(Durable::open_or_create(storage.as_ref(), &data_dir.durable, &durable)?.store(&durable)?)
 }
 
 /// Adopts the other node's history. A node of another history rejoins under a new member id.
 fn adopt_history(shared: &Shared, theirs: &HardStateFacts) -> Result<()> {
     let (storage, directory) = (shared.storage.as_ref(), &shared.data_dir.durable);
-    storage.create_directory(directory)?;
     let fresh = HardStateFacts { identity: shared.identity, ..HardStateFacts::default() };
-    let mut hard_state = match HardStateFile::exists(storage, directory)? {
-        true => HardStateFile::open(storage, directory, shared.identity)?,
-        false => HardStateFile::create(storage, directory, &fresh)?,
-    };
+    let mut hard_state = HardStateFile::open_or_create(storage, directory, &fresh)?;
     // The snapshot ends after this node's log, so it has every committed frame that the node has acknowledged. The
     // node therefore keeps its vote, which the majority may need.
     if hard_state.facts().history == theirs.history {

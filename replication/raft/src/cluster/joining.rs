@@ -437,11 +437,7 @@ impl Cluster {
 
 /// A log in memory may have been deleted even though the machine has not rebooted.
 fn has_segments(storage: &dyn Storage, directory: &Path) -> Result<bool, Error> {
-    storage.create_directory(directory).map_err(|source| Error::Io {
-        action: "create",
-        file: directory.to_owned(),
-        source,
-    })?;
+    storage.create_directory(directory).map_err(Error::io("create", directory))?;
     Ok(!segment::list(storage, directory, LogKind::Commands)?.is_empty())
 }
 
@@ -450,11 +446,8 @@ fn open_hard_state(
     directory: &Path,
     options: &CommandLogOptions,
 ) -> Result<HardStateFile, Error> {
-    if HardStateFile::exists(storage, directory)? {
-        return HardStateFile::open(storage, directory, options.identity);
-    }
     let facts = HardStateFacts { identity: options.identity, ..HardStateFacts::default() };
-    HardStateFile::create(storage, directory, &facts)
+    HardStateFile::open_or_create(storage, directory, &facts)
 }
 
 /// Whether a node may have lost the end of its log, or a vote.
