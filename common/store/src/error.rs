@@ -131,6 +131,10 @@ impl Error {
         }
     }
 
+    pub(crate) fn is_not_found(&self) -> bool {
+        matches!(self, Error::Io { source, .. } if source.kind() == io::ErrorKind::NotFound)
+    }
+
     /// True when the same call may succeed later with nothing lost.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Error::NoSpace { .. })

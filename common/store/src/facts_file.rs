@@ -8,7 +8,7 @@ use crate::bytes::{Fields, FieldsMut, seal, sealed};
 use crate::error::Error;
 use crate::replace::Replacement;
 use crate::segment::Identity;
-use crate::storage::{Storage, StorageFile};
+use crate::storage::{Storage, StorageFile, open_at_least};
 
 /// The length of one copy: a disk sector.
 pub const FACTS_LENGTH: usize = 512;
@@ -101,12 +101,7 @@ impl<F: Facts> FactsFile<F> {
         let (slots, offset) = Self::open_newest(storage, directory, true)?;
         let found = slots.facts.identity();
         if found != identity {
-            return Err(Error::Foreign {
-                file: slots.path,
-                offset,
-                found: (found.cluster, found.node),
-                expected: (identity.cluster, identity.node),
-            });
+            return Err(identity.foreign(found, &slots.path, offset));
         }
         Ok(slots)
     }
@@ -122,12 +117,7 @@ impl<F: Facts> FactsFile<F> {
         write: bool,
     ) -> Result<(FactsFile<F>, u64), Error> {
         let path = directory.join(F::NAME);
-        let file = storage.open(&path, write).map_err(Error::io("open", &path))?;
-        let length = file.length().map_err(Error::io("look at", &path))?;
-        let expected = 2 * FACTS_LENGTH as u64;
-        if length < expected {
-            return Err(Error::Truncated { file: path, length, expected });
-        }
+        let (file, _) = open_at_least(storage, &path, write, 2 * FACTS_LENGTH)?;
         let (generation, facts, offset) = newest(file.as_ref(), &path)?;
         Ok((FactsFile { file, path, facts, generation, stopped: false }, offset))
     }

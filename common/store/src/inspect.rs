@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::frame::Frame;
 use crate::recovery::{ExpectedHeader, scan_log};
 use crate::segment::{self, HeaderCheck, LogKind, SegmentHeader, Tail};
-use crate::storage::Storage;
+use crate::storage::{Storage, open_at_least};
 
 /// The contents of a log folder.
 #[derive(Clone, Debug)]
@@ -42,7 +42,7 @@ pub fn inspect(storage: &dyn Storage, directory: &Path) -> Result<Inspection, Er
             segments.push(segment_facts(storage, directory, kind, number)?);
         }
         let spare = directory.join(kind.spare_name());
-        if let Ok(length) = length(storage, &spare) {
+        if let Ok((_, length)) = open_at_least(storage, &spare, false, 0) {
             spares.push((spare, length));
         }
     }
@@ -56,7 +56,7 @@ fn segment_facts(
     number: u64,
 ) -> Result<SegmentFacts, Error> {
     let path = segment::path(directory, kind, number);
-    let length = length(storage, &path)?;
+    let (_, length) = open_at_least(storage, &path, false, 0)?;
     let header = match segment::open_header(storage, directory, kind, number) {
         Ok(HeaderCheck::Good(header)) => Ok(header),
         Ok(HeaderCheck::Damaged(what)) => Err(what),
@@ -68,13 +68,8 @@ fn segment_facts(
     Ok(SegmentFacts { path, length, header })
 }
 
-fn length(storage: &dyn Storage, path: &Path) -> Result<u64, Error> {
-    let file = storage.open(path, false).map_err(Error::io("open", path))?;
-    file.length().map_err(Error::io("look at", path))
-}
-
 /// The result of verifying an entire log.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Verification {
     /// The start and the end of the intact part of the log.
     pub first_position: u64,
@@ -112,11 +107,11 @@ pub fn verify_each(
     let expected = ExpectedHeader { kind, identity: None, schemas: None };
     let scanned = match scan_log(storage, directory, &expected, &numbers, 0, None, on_frame) {
         Ok(scanned) => scanned,
-        Err(problem) => return Ok(Verification::nothing(Some(problem))),
+        Err(problem) => return Ok(Verification { problem: Some(problem), ..Default::default() }),
     };
     let Some(scanned) = scanned else {
-        let missing = missing_log(directory, kind, durable_position);
-        return Ok(Verification::nothing(missing));
+        let problem = missing_log(directory, kind, durable_position);
+        return Ok(Verification { problem, ..Default::default() });
     };
     let (position, path, offset) = (scanned.tail.position, scanned.path, scanned.offset);
     let is_torn_tail = position >= durable_position;
@@ -144,19 +139,4 @@ fn missing_log(directory: &Path, kind: LogKind, position: u64) -> Option<Error> 
     let file = segment::path(directory, kind, 1);
     let what = "there is no segment although some were durable";
     (position > 0).then_some(Error::MissingSegment { file, position, what })
-}
-
-impl Verification {
-    fn nothing(problem: Option<Error>) -> Verification {
-        Verification {
-            first_position: 0,
-            tail: Tail::default(),
-            segments: 0,
-            frames: 0,
-            records: 0,
-            bytes: 0,
-            problem,
-            is_torn_tail: false,
-        }
-    }
 }

@@ -7,7 +7,6 @@
 //!
 //! A frame is copied before it is checked and returned, because the writer may truncate the log at any time.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -19,7 +18,7 @@ use crate::map::Map;
 use crate::memory::Words;
 use crate::segment::{self, HeaderCheck, LogKind, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
 use crate::segment::{check_header, list};
-use crate::storage::Storage;
+use crate::storage::{Storage, open_at_least};
 use crate::unmap;
 
 /// Where a reader begins.
@@ -394,7 +393,7 @@ impl Reader {
                 let path = segment::path(&self.directory, self.kind, number);
                 Err(Error::corrupt(&path, 0, what))
             }
-            Err(Error::Io { source, .. }) if source.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) if error.is_not_found() => Ok(None),
             Err(error) => Err(error),
         }
     }
@@ -437,16 +436,11 @@ impl Reader {
     /// Maps a segment and seeks to its first frame.
     fn enter(&mut self, number: u64) -> Result<(), Error> {
         let path = segment::path(&self.directory, self.kind, number);
-        let file = match self.storage.open(&path, false) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return self.missing(number),
-            Err(error) => return Err(Error::io("open", &path)(error)),
+        let opened = open_at_least(self.storage.as_ref(), &path, false, SEGMENT_HEADER_LENGTH);
+        let (file, length) = match opened {
+            Err(error) if error.is_not_found() => return self.missing(number),
+            opened => opened?,
         };
-        let length = file.length().map_err(Error::io("look at", &path))?;
-        let expected = SEGMENT_HEADER_LENGTH as u64;
-        if length < expected {
-            return Err(Error::Truncated { file: path, length, expected });
-        }
         let map = file.map().map_err(Error::io("map", &path))?;
         let mut bytes = [0; SEGMENT_HEADER_LENGTH];
         file.read_at(&mut bytes, 0).map_err(Error::io("read", &path))?;

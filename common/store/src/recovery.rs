@@ -15,7 +15,7 @@ use crate::frame::{FRAME_HEADER_LENGTH, Frame, ParseOutcome, parse};
 use crate::options::{Backing, LogOptions};
 use crate::segment::{self, HeaderCheck, LogKind, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
 use crate::segment::{Identity, check_header};
-use crate::storage::{Storage, StorageFile, write_zeros_between};
+use crate::storage::{Storage, StorageFile, open_at_least, write_zeros_between};
 
 /// The chunk size for rewriting frames.
 const REWRITE_BYTES: usize = 1 << 20;
@@ -86,18 +86,10 @@ impl<'a> ExpectedHeader<'a> {
     }
 
     pub(crate) fn check(&self, header: &SegmentHeader, path: &Path) -> Result<(), Error> {
-        let (file, found) = (path.to_owned(), header.identity);
-        match self.identity {
-            Some(ours) if ours != found => {
-                return Err(Error::Foreign {
-                    file,
-                    offset: 16,
-                    found: (found.cluster, found.node),
-                    expected: (ours.cluster, ours.node),
-                });
-            }
-            _ => {}
+        if let Some(ours) = self.identity.filter(|ours| *ours != header.identity) {
+            return Err(ours.foreign(header.identity, path, 16));
         }
+        let file = path.to_owned();
         match self.schemas {
             Some((ours, older)) if ours != header.schema && !older.contains(&header.schema) => {
                 Err(Error::UnknownSchema { file, offset: 40, found: header.schema })
@@ -220,12 +212,7 @@ struct ChunkReader {
 
 impl ChunkReader {
     fn open(storage: &dyn Storage, path: PathBuf) -> Result<ChunkReader, Error> {
-        let file = storage.open(&path, false).map_err(Error::io("open", &path))?;
-        let length = file.length().map_err(Error::io("look at", &path))?;
-        let expected = SEGMENT_HEADER_LENGTH as u64;
-        if length < expected {
-            return Err(Error::Truncated { file: path, length, expected });
-        }
+        let (file, length) = open_at_least(storage, &path, false, SEGMENT_HEADER_LENGTH)?;
         let size = usize::try_from(length).map_err(|_| Error::Options {
             what: "a segment file is larger than this machine's memory",
         })?;

@@ -149,7 +149,7 @@ pub fn reporters(storage: &dyn Storage, directory: &Path) -> Result<Vec<Reporter
         match FactsFile::peek(storage, &own) {
             Ok(position) => found.push(position),
             // The reporter is being registered, or was just removed.
-            Err(Error::Io { source, .. }) if source.kind() == io::ErrorKind::NotFound => {}
+            Err(error) if error.is_not_found() => {}
             Err(error) => return Err(error),
         }
     }

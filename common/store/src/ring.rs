@@ -19,7 +19,7 @@ use crate::frame::padded;
 use crate::map::MapMut;
 use crate::memory::Memory;
 use crate::replace::Replacement;
-use crate::storage::{Disk, Storage};
+use crate::storage::{Disk, open_at_least};
 
 /// The length of a record's header.
 pub const RECORD_HEADER_LENGTH: usize = 16;
@@ -379,19 +379,15 @@ impl Ring<MapMut> {
     }
 
     fn open(path: &Path, role: Role) -> Result<(Ring<MapMut>, Claim), Error> {
-        let file = Disk.open(path, true).map_err(Error::io("open", path))?;
-        let length = file.length().map_err(Error::io("look at", path))?;
-        let short = |expected| Error::Truncated { file: path.to_owned(), length, expected };
+        let (file, length) = open_at_least(&Disk, path, true, DATA)?;
         let mut header = [0; 24];
-        if length < DATA as u64 {
-            return Err(short(DATA as u64));
-        }
         file.read_at(&mut header, 0).map_err(Error::io("read", path))?;
         let capacity = capacity_in(&header, path)?;
         check_capacity(capacity)?;
         let memory = file.map_mut().map_err(Error::io("map", path))?;
         if memory.length() < file_length(capacity) {
-            return Err(short(file_length(capacity) as u64));
+            let expected = file_length(capacity) as u64;
+            return Err(Error::Truncated { file: path.to_owned(), length, expected });
         }
         let claim = Claim::take(&memory, role)
             .ok_or_else(|| Error::AlreadyOpen { file: path.to_owned() })?;

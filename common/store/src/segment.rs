@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use crate::bytes::{Fields, FieldsMut, seal, sealed};
 use crate::error::Error;
 use crate::frame::{FrameHeader, Seed};
-use crate::storage::Storage;
+use crate::storage::{Storage, open_at_least};
 
 /// Bytes before a segment's first frame: one page, so that frames begin page-aligned.
 pub const SEGMENT_HEADER_LENGTH: usize = 4096;
@@ -82,6 +82,14 @@ impl LogKind {
 pub struct Identity {
     pub cluster: u128,
     pub node: u32,
+}
+
+impl Identity {
+    /// The error for a file that has the identity `found` in place of this one.
+    pub(crate) fn foreign(self, found: Identity, file: &Path, offset: u64) -> Error {
+        let found = (found.cluster, found.node);
+        Error::Foreign { file: file.to_owned(), offset, found, expected: (self.cluster, self.node) }
+    }
 }
 
 /// The end of a log: all the state that the next frame is chained to.
@@ -362,12 +370,7 @@ pub fn open_header(
     number: u64,
 ) -> Result<HeaderCheck, Error> {
     let path = path(directory, kind, number);
-    let file = storage.open(&path, false).map_err(Error::io("open", &path))?;
-    let length = file.length().map_err(Error::io("look at", &path))?;
-    if length < SEGMENT_HEADER_LENGTH as u64 {
-        let expected = SEGMENT_HEADER_LENGTH as u64;
-        return Err(Error::Truncated { file: path, length, expected });
-    }
+    let (file, length) = open_at_least(storage, &path, false, SEGMENT_HEADER_LENGTH)?;
     let mut bytes = [0; SEGMENT_HEADER_LENGTH];
     file.read_at(&mut bytes, 0).map_err(Error::io("read", &path))?;
     check_header(&bytes, length, &path, kind, number)

@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::map::Map;
 use crate::replace::{Appender, Replacement};
 use crate::segment::{Identity, Tail};
-use crate::storage::{Storage, StorageFile};
+use crate::storage::{Storage, StorageFile, open_at_least};
 
 /// Bytes before the payload.
 pub const SNAPSHOT_HEADER_LENGTH: usize = 512;
@@ -159,12 +159,9 @@ impl Snapshots {
     /// Reads one snapshot and checks all of it.
     pub fn read(&self, sequence: u64) -> Result<(SnapshotFacts, Payload), Error> {
         let path = self.path(sequence);
-        let file = self.storage.open(&path, false).map_err(Error::io("open", &path))?;
-        let length = file.length().map_err(Error::io("look at", &path))?;
+        let (file, length) =
+            open_at_least(self.storage.as_ref(), &path, false, SNAPSHOT_HEADER_LENGTH)?;
         let header_length = SNAPSHOT_HEADER_LENGTH as u64;
-        if length < header_length {
-            return Err(Error::Truncated { file: path, length, expected: header_length });
-        }
         let mut header = [0; SNAPSHOT_HEADER_LENGTH];
         file.read_at(&mut header, 0).map_err(Error::io("read", &path))?;
         let (facts, payload_length, payload_sum) = decode(&header, &path)?;
@@ -229,12 +226,7 @@ impl Snapshots {
         let (ours, found) = (self.identity, facts.identity);
         // A snapshot of another node of the cluster is as good as our own.
         if found.cluster != ours.cluster {
-            return Err(Error::Foreign {
-                file: path.to_owned(),
-                offset: 16,
-                found: (found.cluster, found.node),
-                expected: (ours.cluster, ours.node),
-            });
+            return Err(ours.foreign(found, path, 16));
         }
         if facts.sequence != sequence {
             let what = "the name of the file is not the sequence in its header";

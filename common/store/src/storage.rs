@@ -12,6 +12,7 @@ use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 
 use crate::descriptors::with_descriptor;
+use crate::error::Error;
 use crate::map::{Map, MapMut};
 
 const PRIVATE_MODE: u32 = 0o600;
@@ -181,6 +182,21 @@ impl StorageFile for DiskFile {
     fn map_mut(&self) -> io::Result<MapMut> {
         MapMut::of(&self.file)
     }
+}
+
+/// Opens a file that must have at least `expected` bytes, and returns it with its length.
+pub(crate) fn open_at_least(
+    storage: &dyn Storage,
+    path: &Path,
+    write: bool,
+    expected: usize,
+) -> Result<(Arc<dyn StorageFile>, u64), Error> {
+    let file = storage.open(path, write).map_err(Error::io("open", path))?;
+    let length = file.length().map_err(Error::io("look at", path))?;
+    if length < expected as u64 {
+        return Err(Error::Truncated { file: path.to_owned(), length, expected: expected as u64 });
+    }
+    Ok((file, length))
 }
 
 /// Creates an empty file that only this user can open. Fails if the file exists.
