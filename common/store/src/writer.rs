@@ -23,13 +23,15 @@ use crate::segment::{SegmentHeader, Tail};
 use crate::spare::{Spare, SpareMaker};
 use crate::storage::Storage;
 
+mod segment_file;
 mod syncing;
 mod write_behind;
 
 pub use crate::options::{Backing, Caching, LogOptions, Spares};
 pub use syncing::Syncer;
 
-use syncing::{SegmentFile, SyncState};
+use segment_file::SegmentFile;
+use syncing::SyncState;
 use write_behind::WriteBehind;
 
 /// Room for a batch before the buffer grows.

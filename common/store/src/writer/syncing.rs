@@ -4,37 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use super::segment_file::SegmentFile;
 use super::write_behind::WriteBehind;
 use crate::error::Error;
 use crate::options::{Backing, LogOptions};
 use crate::recovery::LastSegment;
-use crate::segment::SEGMENT_HEADER_LENGTH;
-use crate::storage::{Storage, StorageFile};
-
-pub(super) struct SegmentFile {
-    pub(super) file: Arc<dyn StorageFile>,
-    pub(super) path: PathBuf,
-    first_position: u64,
-}
-
-impl SegmentFile {
-    pub(super) fn of(last: &LastSegment) -> Arc<SegmentFile> {
-        Arc::new(SegmentFile {
-            file: Arc::clone(&last.file),
-            path: last.path.clone(),
-            first_position: last.header.first_position,
-        })
-    }
-
-    /// Syncs the whole file, or its header and the frames below a position.
-    fn sync(&self, below: Option<u64>) -> Result<(), Error> {
-        let synced = match below.map(|position| position.saturating_sub(self.first_position)) {
-            Some(frame_bytes) => self.file.sync_first(SEGMENT_HEADER_LENGTH as u64 + frame_bytes),
-            None => self.file.sync_data(),
-        };
-        synced.map_err(Error::sync(&self.path))
-    }
-}
+use crate::storage::Storage;
 
 /// Makes a log durable from another thread than the writer's.
 #[derive(Clone)]
@@ -85,14 +60,6 @@ struct UnsyncedFiles {
     current: Arc<SegmentFile>,
     /// A new segment's name is not durable yet.
     names_changed: bool,
-}
-
-/// The work of one sync.
-struct SyncJob {
-    closed: Vec<Arc<SegmentFile>>,
-    current: Arc<SegmentFile>,
-    names_changed: bool,
-    written: u64,
 }
 
 impl SyncState {
@@ -174,34 +141,32 @@ impl SyncState {
         if let Some(behind) = &self.behind {
             behind.store_up_to(written).inspect_err(|error| self.stop_if_fatal(error))?;
         }
-        let job = match self.take_job(written) {
-            Some(job) => job,
-            None => return Ok(self.durable.load(Ordering::Acquire)),
+        let Some(job) = self.take_job(written) else {
+            return Ok(self.durable.load(Ordering::Acquire));
         };
         if self.backing == Backing::File {
             self.sync_files(&job, limit.map(|_| written))
                 .inspect_err(|error| self.stop_if_fatal(error))?;
         }
-        Ok(self.mark_durable(&job))
+        Ok(self.durable.fetch_max(written, Ordering::AcqRel).max(written))
     }
 
     /// Takes the pending sync work. Its files hold everything below `written`, because the writer registers a
     /// new segment before writing to it.
-    fn take_job(&self, written: u64) -> Option<SyncJob> {
+    fn take_job(&self, written: u64) -> Option<UnsyncedFiles> {
         let mut state = self.lock();
         let durable = self.durable.load(Ordering::Acquire);
         if written <= durable && state.closed.is_empty() && !state.names_changed {
             return None;
         }
-        Some(SyncJob {
+        Some(UnsyncedFiles {
             closed: std::mem::take(&mut state.closed),
             current: Arc::clone(&state.current),
             names_changed: std::mem::take(&mut state.names_changed),
-            written,
         })
     }
 
-    fn sync_files(&self, job: &SyncJob, below: Option<u64>) -> Result<(), Error> {
+    fn sync_files(&self, job: &UnsyncedFiles, below: Option<u64>) -> Result<(), Error> {
         for segment in &job.closed {
             segment.sync(None)?;
         }
@@ -210,10 +175,5 @@ impl SyncState {
             synced.map_err(Error::sync(&self.directory))?;
         }
         job.current.sync(below)
-    }
-
-    fn mark_durable(&self, job: &SyncJob) -> u64 {
-        let before = self.durable.fetch_max(job.written, Ordering::AcqRel);
-        before.max(job.written)
     }
 }

@@ -1,16 +1,14 @@
 //! Writes frames from the [cache](crate::cache) into their segment, later and in large pieces.
 #![allow(unsafe_code)]
 
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use super::segment_file::SegmentFile;
 use crate::cache::{FrameCache, SegmentId};
 use crate::claim::Claim;
 use crate::error::Error;
 use crate::frame::{ParseOutcome, parse};
 use crate::recovery::{LastSegment, Recovery};
-use crate::segment::SEGMENT_HEADER_LENGTH;
-use crate::storage::StorageFile;
 
 /// The chunk size for writing. A writer that finds the cache full waits for one chunk.
 const PIECE_BYTES: usize = 512 << 10;
@@ -19,39 +17,20 @@ const PIECE_BYTES: usize = 512 << 10;
 pub(super) struct WriteBehind {
     cache: FrameCache,
     _claim: Claim,
-    /// Locked while frames are stored, and while the cache is reset.
-    target: Mutex<Target>,
-}
-
-/// The segment that the cached frames belong to.
-struct Target {
-    file: Arc<dyn StorageFile>,
-    path: PathBuf,
-    first_position: u64,
-}
-
-impl Target {
-    fn of(last: &LastSegment) -> Target {
-        let (file, path) = (Arc::clone(&last.file), last.path.clone());
-        Target { file, path, first_position: last.header.first_position }
-    }
-
-    fn write(&self, position: u64, bytes: &[u8]) -> Result<(), Error> {
-        let offset = SEGMENT_HEADER_LENGTH as u64 + position - self.first_position;
-        self.file.write_at(bytes, offset).map_err(Error::io("write", &self.path))
-    }
+    /// The segment of the cached frames. Locked while frames are stored, and while the cache is reset.
+    target: Mutex<Arc<SegmentFile>>,
 }
 
 impl WriteBehind {
     /// [`WriteBehind::continue_at`] must follow.
     pub(super) fn new(cache: FrameCache, claim: Claim, last: &LastSegment) -> WriteBehind {
-        WriteBehind { cache, _claim: claim, target: Mutex::new(Target::of(last)) }
+        WriteBehind { cache, _claim: claim, target: Mutex::new(SegmentFile::of(last)) }
     }
 
     /// Continues the log at `last`. All cached frames must have been stored.
     pub(super) fn continue_at(&self, last: &LastSegment) {
         let mut target = self.lock();
-        *target = Target::of(last);
+        *target = SegmentFile::of(last);
         self.cache.0.reset(SegmentId::of(&last.header), last.tail.position);
     }
 
@@ -90,7 +69,7 @@ impl WriteBehind {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Target> {
+    fn lock(&self) -> MutexGuard<'_, Arc<SegmentFile>> {
         self.target.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -107,7 +86,7 @@ pub(super) fn restore(
     if last.tail.position < cache.0.stored() {
         return Ok(());
     }
-    let (segment, target, from) = (SegmentId::of(&last.header), Target::of(last), last.tail);
+    let (segment, target, from) = (SegmentId::of(&last.header), SegmentFile::of(last), last.tail);
     let (mut frames, mut buffer) = (Vec::new(), Vec::new());
     while let Some(copied) = cache.0.copy_frame(segment, last.tail.position, &mut buffer) {
         let frame = &buffer[..copied.length];
