@@ -100,9 +100,7 @@ impl Folder {
         written: u64,
         visit: &mut dyn FnMut(&Frame<'_>),
     ) -> u64 {
-        let (storage, log, from) =
-            (Arc::clone(&self.storage), &self.data_dir.log, ReadFrom::Position(end));
-        let reader = Reader::open_cached(self.cache(kind), storage, log, kind, from, written, true);
+        let reader = self.open_reader(kind, ReadFrom::Position(end), written, true);
         let Ok(mut reader) = reader else { return end };
         while let Ok(Some(frame)) = reader.next(written) {
             end = frame.end();
@@ -153,16 +151,8 @@ impl Folder {
     /// The end of the valid frames in a log's last segment.
     pub fn last_tail(&self, kind: LogKind) -> Result<Tail> {
         let Some(last) = self.segments(kind)?.last() else { return Ok(Tail::default()) };
-        let (storage, from) = (Arc::clone(&self.storage), ReadFrom::Position(last.first_position));
-        let mut reader = Reader::open_cached(
-            self.cache(kind),
-            storage,
-            &self.data_dir.log,
-            kind,
-            from,
-            u64::MAX,
-            true,
-        )?;
+        let from = ReadFrom::Position(last.first_position);
+        let mut reader = self.open_reader(kind, from, u64::MAX, true)?;
         while let Ok(Some(_)) = reader.next(u64::MAX) {}
         Ok(*reader.tail())
     }
@@ -210,16 +200,13 @@ impl Folder {
 
     /// Opens a reader below the [`end`](Folder::end). Checksums were already verified when that was found.
     pub fn reader(&self, kind: LogKind, from: ReadFrom, end: u64) -> Result<Reader> {
+        self.open_reader(kind, from, end, false)
+    }
+
+    fn open_reader(&self, kind: LogKind, from: ReadFrom, end: u64, verify: bool) -> Result<Reader> {
         let storage = Arc::clone(&self.storage);
-        Ok(Reader::open_cached(
-            self.cache(kind),
-            storage,
-            &self.data_dir.log,
-            kind,
-            from,
-            end,
-            false,
-        )?)
+        let log = &self.data_dir.log;
+        Ok(Reader::open_cached(self.cache(kind), storage, log, kind, from, end, verify)?)
     }
 
     /// The beginning of the log, or the oldest snapshot if retention has removed the beginning.

@@ -68,7 +68,8 @@ impl SnapshotFiles {
         committed: u64,
         stop: &AtomicBool,
     ) -> Result<Option<(SnapshotFacts, Engine)>> {
-        let open = || self.open(LogKind::Commands, before.commands_position, committed);
+        let from = ReadFrom::Position(before.commands_position);
+        let open = || self.open(LogKind::Commands, from, committed);
         let (mut commands, mut skips) = (open()?, Skips::default());
         skips.scan(&mut open()?, committed)?;
         let mut events = EventsHash::after(before.events_hash);
@@ -96,18 +97,9 @@ impl SnapshotFiles {
         next: &SnapshotFacts,
         stop: &AtomicBool,
     ) -> Result<Option<(SnapshotFacts, Engine)>> {
-        let Shared { storage, data_dir, cursors, .. } = &self.shared;
-        let committed = cursors.position(CursorKind::Committed).max(next.commands_position);
-        let open = |kind, limit| {
-            Reader::open(
-                Arc::clone(storage),
-                &data_dir.log,
-                kind,
-                ReadFrom::Sequence(sequence + 1),
-                limit,
-                true,
-            )
-        };
+        let committed =
+            self.shared.cursors.position(CursorKind::Committed).max(next.commands_position);
+        let open = |kind, limit| self.open(kind, ReadFrom::Sequence(sequence + 1), limit);
         let (mut commands, mut events) =
             (open(LogKind::Commands, committed)?, open(LogKind::Events, next.events_position)?);
         loop {
@@ -147,11 +139,11 @@ impl SnapshotFiles {
         }
     }
 
-    pub(super) fn open(&self, kind: LogKind, from: u64, limit: u64) -> Result<Reader> {
+    pub(super) fn open(&self, kind: LogKind, from: ReadFrom, limit: u64) -> Result<Reader> {
         let shared = &self.shared;
         let (storage, log) = (Arc::clone(&shared.storage), &shared.data_dir.log);
         let cache = (kind == LogKind::Events).then(|| shared.event_cache.reader());
-        Ok(Reader::open_cached(cache, storage, log, kind, ReadFrom::Position(from), limit, true)?)
+        Ok(Reader::open_cached(cache, storage, log, kind, from, limit, true)?)
     }
 }
 

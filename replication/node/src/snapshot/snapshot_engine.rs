@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 use anyhow::Result;
 use engine::Engine;
 use store::segment::LogKind;
-use store::{CursorKind, CursorsReader, SnapshotFacts};
+use store::{CursorKind, CursorsReader, ReadFrom, SnapshotFacts};
 
 use super::writer::{DIFFERS_FOLDER, SnapshotWriter};
 
@@ -36,7 +36,8 @@ impl SnapshotEngine {
         // The cursor's own sequence may belong to a later position, so the sequence is read from the log.
         let position = position.unwrap_or_else(|| self.cursors.position(CursorKind::Published));
         let files = &self.writer.files;
-        let published = *files.open(LogKind::Events, position, position)?.tail();
+        let published =
+            *files.open(LogKind::Events, ReadFrom::Position(position), position)?.tail();
         let (engine, before) = files.newest(published.sequence)?;
         if before.sequence == published.sequence {
             return Ok(None);
