@@ -1,6 +1,6 @@
 //! Details of rejected commands. The event has only the reason, so the rest is read from the command log.
 
-use protocol::command::{ClientOrderId, Command};
+use protocol::command::{ClientOrderId, Command, OrderRequest};
 use protocol::{
     AccountId, CommandPart, InstrumentId, OrderId, RecordError, Records, Sequence, Text,
 };
@@ -95,52 +95,37 @@ impl std::convert::From<RecordError> for Error {
     }
 }
 
-/// The account, symbol and order that a command refers to.
-struct Subject {
-    account: Option<String>,
-    symbol: Option<String>,
-    client_order_id: ClientOrderId,
-    order: OrderId,
-}
-
 fn details(command: &Command, part: CommandPart, names: &Names) -> CommandDetails {
-    let Subject { account, symbol, client_order_id, order } = subject(command, part, names);
-    CommandDetails {
-        command: Command::kind_name(command.kind()).unwrap_or_default(),
-        account: account.filter(|name| !name.is_empty()),
-        symbol: symbol.filter(|name| !name.is_empty()),
-        client_order_id: Some(client_order_id).filter(|id| !id.is_empty()),
-        order: Some(order).filter(|id| *id != OrderId::NONE),
-    }
+    let kind = Command::kind_name(command.kind()).unwrap_or_default();
+    CommandDetails { command: kind, ..subject(command, part, names) }
 }
 
-fn subject(command: &Command, part: CommandPart, names: &Names) -> Subject {
+fn unless_empty(name: &str) -> Option<String> {
+    (!name.is_empty()).then(|| name.to_owned())
+}
+
+/// The account, symbol and order that a command refers to.
+fn subject(command: &Command, part: CommandPart, names: &Names) -> CommandDetails {
     let plain = command.plain();
     let command = plain.as_ref().unwrap_or(command);
-    let of = |account: AccountId, instrument: InstrumentId, order, client_order_id| Subject {
-        account: Some(names.account(account).to_owned()),
-        symbol: Some(names.symbol(instrument).to_owned()),
-        client_order_id,
-        order,
+    let of = |account, instrument, order, client_order_id: ClientOrderId| CommandDetails {
+        account: unless_empty(names.account(account)),
+        symbol: unless_empty(names.symbol(instrument)),
+        client_order_id: Some(client_order_id).filter(|id| !id.is_empty()),
+        order: Some(order).filter(|id| *id != OrderId::NONE),
+        ..CommandDetails::default()
     };
     let (none, unnamed) = (OrderId::NONE, ClientOrderId::EMPTY);
+    let of_order =
+        |order: &OrderRequest| of(order.account, order.instrument, none, order.client_order_id);
     match command {
-        Command::NewOrder(it) => {
-            let it = &it.request;
-            of(it.account, it.instrument, none, it.client_order_id)
-        }
-        Command::NewOrderWithTerms(it) => {
-            let it = &it.request;
-            of(it.account, it.instrument, none, it.client_order_id)
-        }
+        Command::NewOrder(it) => of_order(&it.request),
+        Command::NewOrderWithTerms(it) => of_order(&it.request),
         Command::CancelReplace(it) if part == CommandPart::Cancel => {
             let (account, instrument) = (it.request.account, it.request.instrument);
             of(account, instrument, it.cancel_order, it.cancel_original_client_order_id)
         }
-        Command::CancelReplace(it) => {
-            let it = &it.request;
-            of(it.account, it.instrument, none, it.client_order_id)
-        }
+        Command::CancelReplace(it) => of_order(&it.request),
         Command::CancelOrder(it) => of(it.account, it.instrument, it.order, unnamed),
         Command::CancelNamedOrder(it) => {
             of(it.account, it.instrument, it.order, it.client_order_id)
@@ -155,10 +140,7 @@ fn subject(command: &Command, part: CommandPart, names: &Names) -> Subject {
         Command::CancelOrderList(it) => {
             of(it.account, it.instrument, none, it.list_client_order_id)
         }
-        Command::NewContractOrder(it) => {
-            let it = &it.request;
-            of(it.account, it.instrument, none, it.client_order_id)
-        }
+        Command::NewContractOrder(it) => of_order(&it.request),
         Command::ModifyContractOrder(it) => {
             of(it.account, it.instrument, it.order, it.client_order_id)
         }
@@ -194,9 +176,9 @@ fn futures_subject(command: &Command) -> Option<(AccountId, InstrumentId)> {
 }
 
 /// Admin commands have names where the others have ids.
-fn named(command: &Command) -> Subject {
+fn named(command: &Command) -> CommandDetails {
     fn text<const N: usize>(name: &Text<N>) -> Option<String> {
-        Some(name.as_str().to_owned())
+        unless_empty(name.as_str())
     }
     let (account, symbol) = match command {
         Command::Transfer(it) => (text(&it.account), None),
@@ -216,6 +198,5 @@ fn named(command: &Command) -> Subject {
         Command::SetTradingCalendar(set) => (None, text(&set.symbol)),
         _ => (None, None),
     };
-    let (client_order_id, order) = (ClientOrderId::EMPTY, OrderId::NONE);
-    Subject { account, symbol, client_order_id, order }
+    CommandDetails { account, symbol, ..CommandDetails::default() }
 }
