@@ -25,8 +25,6 @@ pub struct FeedPoll {
     pub exists: bool,
     /// A writer is running.
     pub is_live: bool,
-    /// The writer's time at its last heartbeat.
-    pub heartbeat: Stamp,
     /// More records can be read immediately.
     pub has_more: bool,
     /// The time up to which a recording has been played into the log; `None` for a live feed.
@@ -83,8 +81,7 @@ impl FeedReader {
             match attached.read(records_max, &mut on_record) {
                 Ok(has_more) => {
                     self.problem = None;
-                    let heartbeat = Stamp(heartbeat);
-                    return FeedPoll { exists: true, is_live, heartbeat, has_more, recorded_time };
+                    return FeedPoll { exists: true, is_live, has_more, recorded_time };
                 }
                 Err(ReadError::Store(Error::Vanished { .. } | Error::LogTruncated { .. })) => {
                     (self.attached, self.checked_ns) = (None, None);

@@ -111,11 +111,6 @@ impl Slot {
         Slot { ring, reader: (), waker, origin, buffer, undelivered, timeout, join_retry_delay }
     }
 
-    /// Whether the last poll ended at a command boundary.
-    pub fn is_drained(&self) -> bool {
-        self.reader.is_drained()
-    }
-
     /// Was anything published since the last poll?
     pub fn has_new_events(&self) -> bool {
         self.reader.has_new_events()
@@ -188,15 +183,6 @@ impl Slot {
     pub fn is_own(origin: &Origin, seen: &LoggedEvent<'_>) -> bool {
         let Origin { node, slot, incarnation, .. } = seen.command.origin;
         (node, slot, incarnation) == (origin.node, origin.slot, origin.incarnation)
-    }
-
-    /// As [`EventReader::poll_some`].
-    pub fn poll_some(
-        &mut self,
-        events_max: usize,
-        on_event: impl FnMut(LoggedEvent<'_>) -> Result<()>,
-    ) -> Result<bool> {
-        self.reader.poll_some(events_max, on_event)
     }
 
     /// Calls `on_event` for every newly published event, of any producer. Returns true if there were any.

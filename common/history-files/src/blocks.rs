@@ -135,11 +135,6 @@ impl Blocks {
         }
     }
 
-    /// Whether a load has dropped rows because of a missing or damaged file.
-    pub const fn has_lost_rows(&self) -> bool {
-        self.lost > 0
-    }
-
     pub(crate) const fn rows_per_block(&self) -> u64 {
         (BLOCK_BYTES / self.row_bytes) as u64
     }

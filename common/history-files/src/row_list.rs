@@ -187,10 +187,6 @@ impl<T: Row> RowList<T> {
         }
     }
 
-    pub fn has_holes(&self) -> bool {
-        self.blocks.has_holes()
-    }
-
     /// Takes the rows of damaged blocks from a list that was rebuilt from the log, and ends with the same row. `adapt`
     /// gets the row before in this list, and a rebuilt one.
     pub fn fill_holes(&mut self, rebuilt: &RowList<T>, adapt: impl Fn(Option<&T>, T) -> T) {

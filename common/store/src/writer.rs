@@ -240,7 +240,7 @@ impl Writer {
         self.payload_length_max
     }
 
-    /// Whether the next roll-over needs no waiting; without a spare no new order is admitted.
+    /// Whether the next roll-over needs no waiting.
     pub fn has_spare(&self) -> bool {
         self.rolling.is_some() || self.spares.is_ready()
     }
@@ -538,18 +538,6 @@ impl FrameBuilder<'_> {
     #[inline]
     pub fn push(&mut self, bytes: &[u8]) {
         self.writer.extend(bytes.len()).copy_from_slice(bytes);
-    }
-
-    /// Appends `length` bytes, all of which the caller writes in place: no copy.
-    #[inline]
-    pub fn push_with<R>(&mut self, length: usize, write: impl FnOnce(&mut [u8]) -> R) -> R {
-        write(self.writer.extend(length))
-    }
-
-    /// Bytes pushed so far.
-    #[inline]
-    pub fn payload_length(&self) -> usize {
-        self.writer.end - self.writer.frame_start - FRAME_HEADER_LENGTH
     }
 
     /// Ends the frame and returns its end position. The payload is padded to 16 bytes.

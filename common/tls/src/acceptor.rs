@@ -143,10 +143,6 @@ impl Acceptor {
         Ok((outcome?, identity))
     }
 
-    pub fn mode(&self) -> Mode {
-        self.0.as_ref().map_or(Mode::Off, |shared| shared.mode)
-    }
-
     /// The certificate of new connections. `None` if TLS is off.
     pub fn identity(&self) -> Option<Arc<Identity>> {
         let identity = self.0.as_ref()?.identity.read().unwrap_or_else(PoisonError::into_inner);

@@ -10,8 +10,7 @@ fn frames_come_back_as_they_were_appended() {
     let (mut writer, _) = open(&disk).unwrap();
     let mut frame = writer.begin();
     frame.push(&[1; 32]);
-    frame.push_with(16, |bytes| bytes.fill(2));
-    assert_eq!(frame.payload_length(), 48);
+    frame.push(&[2; 16]);
     let end = frame.finish(&meta(1));
     assert_eq!((end, writer.unwritten_bytes(), writer.written()), (112, 112, 0));
     assert_eq!(writer.write().unwrap(), end);

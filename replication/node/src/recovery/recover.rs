@@ -39,8 +39,6 @@ pub struct RecoveryReport {
     pub events_hash: u64,
     /// Bytes of the command log that were torn and cut off.
     pub torn_bytes: u64,
-    /// Bytes of the event log that were cut off and made again.
-    pub events_cut_bytes: u64,
     /// Warnings that the caller may show to the operator.
     pub warnings: Vec<String>,
 }
@@ -271,8 +269,7 @@ pub(crate) fn recover(
             cut.what
         ));
     }
-    let (writer, events_cut_bytes) =
-        open_event_log(shared, options, &facts, &commands.tail, durable_events_position)?;
+    let writer = open_event_log(shared, options, &facts, &commands.tail, durable_events_position)?;
     let existing = readers_up_to(shared, &writer)?;
     ensure!(
         Fingerprint::of(&facts).compare(&existing).ok() != Some(LogMatch::OtherHistory),
@@ -333,7 +330,6 @@ pub(crate) fn recover(
         sequence,
         events_hash: apply.events_hash(),
         torn_bytes: commands.cut.map_or(0, |cut| cut.bytes),
-        events_cut_bytes,
         warnings,
     };
     Ok((apply, recovered))
@@ -354,7 +350,7 @@ fn open_event_log(
     facts: &SnapshotFacts,
     commands: &Tail,
     durable_position: u64,
-) -> Result<(Writer, u64)> {
+) -> Result<Writer> {
     let in_memory = options.durability == Durability::Memory;
     let mut log = LogOptions::new(LogKind::Events, shared.identity, EVENT_SCHEMA);
     log.schemas_readable = Event::SCHEMAS.to_vec();
@@ -372,9 +368,8 @@ fn open_event_log(
     let (mut writer, recovery) =
         Writer::open(Arc::clone(&storage), &shared.data_dir.log, log).context("event log")?;
     let end = recovery.tail;
-    let torn = recovery.cut.map_or(0, |cut| cut.bytes);
     if end.ends_command && end.sequence <= commands.sequence {
-        return Ok((writer, torn));
+        return Ok(writer);
     }
     let from = ReadFrom::Position(facts.events_position);
     let mut reader =
@@ -389,5 +384,5 @@ fn open_event_log(
     writer.truncate(keep.0).context("event log")?;
     shared.cursors.record_truncation(keep.1);
     shared.cursors.publish(CursorKind::Published, keep.0, keep.1);
-    Ok((writer, torn + end.position - keep.0))
+    Ok(writer)
 }
