@@ -29,6 +29,3 @@ pub mod update;
 pub mod url;
 mod venue;
 mod window;
-
-#[cfg(test)]
-mod tests;

@@ -54,6 +54,3 @@ pub use path::{STEPS, step_time};
 pub use recording::Recording;
 pub use symbol::Options;
 pub use ticks::tick_warnings;
-
-#[cfg(test)]
-mod tests;

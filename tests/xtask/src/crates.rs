@@ -92,6 +92,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("tests/random-log", "random-log", "protocol story engine random-market"),
     row("tests/rules", "rule-tests", "protocol story engine random-market random-log test-support"),
     row("tests/core", CORE_TESTS, "protocol cli-support store bus story engine replication node inspect random-market simulation test-support random-log rule-tests"),
+    row("tests/marketdata", "marketdata-tests", "protocol cli-support marketdata feed recordings"),
     row("tests/features", "features", ANY_ABOVE),
     row("tests/fuzz", "fuzz", ANY_ABOVE),
     row("tests/bench", "bench", ANY_ABOVE),

@@ -42,9 +42,6 @@ mod socket;
 pub mod tape;
 pub mod venues;
 
-#[cfg(test)]
-mod tests;
-
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;

@@ -79,7 +79,7 @@ fn tables() -> Vec<Vec<u8>> {
 fn binary_files() -> Vec<Vec<u8>> {
     macro_rules! samples {
         ($($name:literal),*) => {
-            vec![$(include_bytes!(concat!("../../../../marketdata/recordings/samples/", $name)).to_vec()),*]
+            vec![$(include_bytes!(concat!("../../../../tests/marketdata/samples/", $name)).to_vec()),*]
         };
     }
     samples!(

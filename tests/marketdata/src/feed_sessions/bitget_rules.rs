@@ -1,8 +1,8 @@
 //! Bitget's rules for sequence numbers, snapshot depths and subscriptions.
 
 use super::{Harness, bitget};
-use crate::bitget::{Bitget, Channel, Product, Version};
-use crate::session::SessionOptions;
+use feed::bitget::{Bitget, Channel, Product, Version};
+use feed::session::SessionOptions;
 use protocol::Side;
 use protocol::feed::FeedState;
 

@@ -1,7 +1,7 @@
 //! Tables of candles, as people and programs save them.
 
 use super::*;
-use crate::DateOrder;
+use recordings::DateOrder;
 
 const NAME: &str = "BTCUSDT.csv";
 const HEADER: &str = "time,open,high,low,close,volume\n";

@@ -1,10 +1,10 @@
 //! Tests of the conversion from a venue's bytes to market updates.
 
 use super::*;
-use crate::adapter::{Sink, Trade};
-use crate::description::Description;
-use crate::normalizer::Normalizer;
-use crate::update::{Change, Listing, MarketUpdate};
+use feed::adapter::{Sink, Trade};
+use feed::description::Description;
+use feed::normalizer::Normalizer;
+use feed::update::{Change, Listing, MarketUpdate};
 
 #[derive(Default)]
 struct Out(Vec<FeedEvent>, Vec<Trade>);

@@ -303,7 +303,7 @@ fn a_table_gives_its_market_or_a_message() {
                 assert!(!case.is_clear && message.contains("--table '"), "{context}\n{message}");
                 for suggested in message.split("--table '").skip(1) {
                     let (suggested, _) = suggested.split_once('\'').unwrap();
-                    assert!(suggested.parse::<crate::TableStatement>().is_ok(), "{message}");
+                    assert!(suggested.parse::<recordings::TableStatement>().is_ok(), "{message}");
                 }
             }
         }

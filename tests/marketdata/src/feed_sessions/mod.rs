@@ -4,12 +4,12 @@ mod bitget_rules;
 mod idle;
 mod updates;
 
-use crate::adapter::{
+use feed::adapter::{
     Action, CollectingSink, Continuity, Depth, Input, Item, LastUpdate, ParsedMessage, Venue,
 };
-use crate::binance::Binance;
-use crate::bitget::{Bitget, Channel, Product, Version};
-use crate::session::{Session, SessionOptions, Source};
+use feed::binance::Binance;
+use feed::bitget::{Bitget, Channel, Product, Version};
+use feed::session::{Session, SessionOptions, Source};
 use protocol::Side;
 use protocol::feed::{FeedEvent, FeedState};
 use std::collections::{BTreeMap, HashMap};

@@ -17,14 +17,14 @@ use tokio::sync::{broadcast, watch};
 use tokio_tungstenite::accept_async;
 use tokio_tungstenite::tungstenite::Message;
 
-use super::http::HttpOptions;
-use super::net::NetOptions;
-use super::record::RecordingLine;
-use super::{Failure, FeedOptions, Listener, Market};
-use crate::adapter::{Trade, Venue};
-use crate::binance::Binance;
-use crate::session::SessionOptions;
-use crate::shell::backoff::BackoffOptions;
+use feed::adapter::{Trade, Venue};
+use feed::binance::Binance;
+use feed::session::SessionOptions;
+use feed::shell::backoff::BackoffOptions;
+use feed::shell::http::HttpOptions;
+use feed::shell::net::NetOptions;
+use feed::shell::record::RecordingLine;
+use feed::shell::{Failure, FeedOptions, Listener, Market};
 
 const EVERY: Duration = Duration::from_millis(20);
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -236,7 +236,7 @@ fn run<F: Future<Output = ()>>(
         let listener: Rc<RefCell<dyn Listener>> = Rc::<RefCell<FeedOutput>>::clone(&output);
         let (_stop, stopping) = watch::channel(false);
         tokio::select! {
-            ended = super::run(options, listener, stopping) => panic!("ended: {ended:?}"),
+            ended = feed::shell::run(options, listener, stopping) => panic!("ended: {ended:?}"),
             () = test(mock, output) => {}
         }
     });
@@ -377,7 +377,7 @@ async fn a_connection_that_fails_to_open_is_reported_with_its_whole_cause() {
     let listener: Rc<RefCell<dyn Listener>> = Rc::<RefCell<FeedOutput>>::clone(&output);
     let (_stop, stopping) = watch::channel(false);
     tokio::select! {
-        ended = super::run(options, listener, stopping) => panic!("ended: {ended:?}"),
+        ended = feed::shell::run(options, listener, stopping) => panic!("ended: {ended:?}"),
         () = until("reported", &output, || output.borrow().notes.contains(&expected)) => {}
     }
 }

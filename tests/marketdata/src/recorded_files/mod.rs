@@ -25,7 +25,7 @@ use protocol::random::Random;
 use protocol::{Price, Quantity, Side, Stamp};
 use tempfile::TempDir;
 
-use crate::{Options, Recording, convert, info};
+use recordings::{Options, Recording, convert, info};
 
 /// The beginning of 2024.
 const MS: u64 = 1_704_067_200_000;

@@ -4,9 +4,9 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 
 use super::*;
 
-use crate::shell::listings;
-use crate::shell::venues::{VenueSettings, venue};
-use crate::update::Listing;
+use feed::shell::listings;
+use feed::shell::venues::{VenueSettings, venue};
+use feed::update::Listing;
 
 const SPOT: &str = r#"{"timezone":"UTC","symbols":[{"symbol":"X","baseAsset":"A","quoteAsset":"USDT","filters":[
 {"filterType":"PRICE_FILTER","tickSize":"0.00000001"},{"filterType":"LOT_SIZE","stepSize":"1.00"},
@@ -139,7 +139,7 @@ fn a_recorded_description_is_not_taken_for_a_snapshot() {
     let line = with_venue("binance", SPOT_PATHS, [SPOT, PRICE], async |options| {
         let (_stop, stopping) = watch::channel(false);
         let listener = Rc::new(RefCell::new(FirstResponse));
-        crate::shell::run(options, listener, stopping).await.unwrap_err().to_string()
+        feed::shell::run(options, listener, stopping).await.unwrap_err().to_string()
     });
     assert!(line.contains("tickSize"), "{line}");
     assert!(line.contains(" #answer ") && line.contains(" 200 "), "{line}");

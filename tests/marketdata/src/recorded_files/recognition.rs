@@ -195,6 +195,6 @@ fn a_statement_applies_only_to_the_files_that_it_fits() {
     for text in
         ["", "trade", "trades,price", "trades,open=a", "trades,price=a,size=a", "quotes,bid1=a"]
     {
-        assert!(text.parse::<crate::TableStatement>().is_err(), "{text}");
+        assert!(text.parse::<recordings::TableStatement>().is_err(), "{text}");
     }
 }

@@ -4,7 +4,7 @@ use feed::update::{Change, MarketUpdate};
 use protocol::{MILLISECOND_NS, Price, Stamp};
 
 use super::{Fixture, MS, described, given, has, updates};
-use crate::uncovered;
+use recordings::uncovered;
 
 const HOUR: u64 = 3_600_000;
 const FUNDING: &str = "calc_time,funding_interval_hours,last_funding_rate\n";
