@@ -6,7 +6,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
+use cli_support::atomic_file::write_atomically;
 use cli_support::open;
 use gateway_core::exchange_info::shape::FILTERS;
 use gateway_core::exchange_info::{
@@ -81,7 +81,7 @@ pub fn write_tables(imported: &ImportReport, out: &Path, report: &mut dyn Write)
         return Ok(());
     }
     let text = to_toml(&imported.instruments);
-    write_atomically(out, DEFAULT_MODE, |file| file.write_all(text.as_bytes()))
+    write_atomically(out, |file| file.write_all(text.as_bytes()))
         .with_context(|| format!("cannot write {}", out.display()))?;
     writeln!(report, "written to {}", out.display())?;
     Ok(())

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result};
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
+use cli_support::atomic_file::write_atomically;
 use config::Local;
 
 use super::certificate::ca_file;
@@ -32,6 +32,6 @@ pub(super) fn write_ready_file(
         }
     }
     let text = format!("{{\"pid\":{pid}{fields}}}\n");
-    write_atomically(path, DEFAULT_MODE, |file| file.write_all(text.as_bytes()))
+    write_atomically(path, |file| file.write_all(text.as_bytes()))
         .with_context(|| format!("cannot write the ready file {}", path.display()))
 }

@@ -91,7 +91,7 @@ impl Server {
                 Err(error) => return pipeline.abort().and(Err(error)),
             };
         if let Some(known) = start.sources.as_ref().and_then(|sources| sources.known.as_ref())
-            && let Err(error) = known.write(start.data())
+            && let Err(error) = known.write(&store::Disk, start.data())
         {
             warn!("{error:#}: the next start needs the mirrored venues");
         }

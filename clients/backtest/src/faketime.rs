@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bot_runner::process::Environment;
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
+use cli_support::atomic_file::write_atomically;
 use pnl::mul_div;
 use protocol::{Amount, SCALE, SECOND_NS, Stamp};
 
@@ -43,7 +43,7 @@ impl BotClock {
     /// Changes from real speed to `speed`, in units of 10^-8, when the bot has run for `elapsed`.
     pub fn set_speed(&self, speed: u64, elapsed: Duration) -> io::Result<()> {
         let text = setting(self.start, speed, elapsed);
-        write_atomically(&self.file, DEFAULT_MODE, |file| file.write_all(text.as_bytes()))
+        write_atomically(&self.file, |file| file.write_all(text.as_bytes()))
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
+use cli_support::atomic_file::write_atomically;
 use cli_support::escaped::Escaped;
 use feed::update::Detail;
 use mirror::{RecordedSource, has_recorded_book};
@@ -40,12 +40,12 @@ pub fn write_tables(
         trades_path != Some(std::path::absolute(path)?),
         "--out and --trades name one file: choose two names"
     );
-    let written = write_atomically(path, DEFAULT_MODE, |file| {
+    let written = write_atomically(path, |file| {
         let books = Table::of_books(path, file, &rows)?;
         let Some(path) = trades else {
             return input.export(Export::new(books, None, rows), signals, out);
         };
-        let written = write_atomically(path, DEFAULT_MODE, |file| {
+        let written = write_atomically(path, |file| {
             input.export(
                 Export::new(books, Some(Table::of_trades(path, file)?), rows),
                 signals,

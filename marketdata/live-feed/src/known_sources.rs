@@ -2,16 +2,15 @@
 //! venue is unreachable, and notices that a symbol follows another venue than before.
 
 use std::fs;
-use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use feed::description::Description;
 use feed::shell::FeedOptions;
 use feed::update::Listing;
 use protocol::{InstrumentDefinition, Price};
 use serde::{Deserialize, Serialize};
+use store::{Replacement, Storage};
 
 const FILE: &str = "mirrors.json";
 const VERSION: u32 = 1;
@@ -54,10 +53,10 @@ impl KnownSources {
         known.filter(|known| known.version == VERSION).unwrap_or_default()
     }
 
-    pub fn write(&self, data: &Path) -> Result<()> {
+    pub fn write(&self, storage: &dyn Storage, data: &Path) -> Result<()> {
         let path = data.join(FILE);
         let json = serde_json::to_vec(self)?;
-        let written = write_atomically(&path, DEFAULT_MODE, |file| file.write_all(&json));
+        let written = Replacement::of(&path).public().write(storage, json);
         written.with_context(|| format!("cannot write {}", path.display()))
     }
 
@@ -95,5 +94,17 @@ impl KnownSource {
     fn name(&self) -> [&str; 3] {
         let Description { venue, market, symbol, .. } = &self.description;
         [venue, market, symbol]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_power_cut_leaves_the_old_or_the_new_sources() {
+        let data = Path::new("/data");
+        let sources = KnownSources::of(&[], &[]);
+        store::sim::check_replacement(&data.join(FILE), |disk| sources.write(disk, data));
     }
 }

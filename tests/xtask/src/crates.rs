@@ -84,7 +84,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("app/manual", "manual", "").system_tests("manual"),
     row("app/config", "config", ANY_ABOVE).system_tests("manual serve::decisions serve::demo_account serve::modes"),
     row("marketdata/markets", "markets", "protocol cli-support node generator marketdata feed mirror recordings pnl inspect bot-runner config").system_tests("serve::markets serve::generated_market serve::demo serve::demo_account").suites("backtest generated_prices"),
-    row("marketdata/live-feed", "live-feed", "protocol cli-support bus node generator marketdata mock-venue feed mirror config markets").system_tests("serve::feeds serve::feed_live serve::markets::live").suites("feed"),
+    row("marketdata/live-feed", "live-feed", "protocol cli-support store bus node generator marketdata mock-venue feed mirror config markets").system_tests("serve::feeds serve::feed_live serve::markets::live").suites("feed"),
     row("marketdata/feed-tools", "feed-tools", "protocol cli-support engine node marketdata feed mirror itch recordings gateway-core binance-streams colo history live-feed").system_tests("serve::feeds serve::itch_feed").suites("feed"),
     row("tools/doctor", "doctor", "platform tls gateway-core config").system_tests("manual").suites("guides"),
     row("app", "outcry", ANY_ABOVE).system_tests("manual serve::decisions serve::demo serve::logging serve::manual serve::modes serve::operations serve::shutdown").suites("guides"),

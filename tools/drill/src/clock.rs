@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
+use cli_support::atomic_file::write_atomically;
 
 /// The clock of the processes that are started with its [`environment`](FakeClock::environment).
 #[derive(Debug, Clone)]
@@ -53,8 +53,7 @@ impl FakeClock {
 
     /// Sets the clock this far ahead of the right time.
     pub fn set(&self, offset_s: i64) -> Result<()> {
-        let written =
-            write_atomically(&self.file, DEFAULT_MODE, |file| write!(file, "{offset_s:+}"));
+        let written = write_atomically(&self.file, |file| write!(file, "{offset_s:+}"));
         written.with_context(|| format!("cannot write {}", self.file.display()))
     }
 }

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::error::Error;
 use crate::database::Database;
 use crate::tables::{Kind, Table};
-use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
+use cli_support::atomic_file::write_atomically;
 pub use csv_file::escape_formula;
 use protocol::date::day_text;
 pub use sink::{Schema, Sink};
@@ -78,7 +78,7 @@ pub(crate) fn export(
     stop: &AtomicBool,
     on_progress: &mut dyn FnMut(u64),
 ) -> Result<u64, Error> {
-    let written = write_atomically(path, DEFAULT_MODE, |file| {
+    let written = write_atomically(path, |file| {
         let columns = table.columns.iter().map(|it| (it.name, it.kind, it.is_optional)).collect();
         let schema =
             Schema { name: table.name, columns, decimals: protocol::number::DECIMALS as u32 };
