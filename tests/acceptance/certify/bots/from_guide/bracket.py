@@ -5,7 +5,8 @@ rests and buys again.
 
 Mistakes:
   resends-entry         repeats a purchase after a timeout, trusting the client order id to prevent a duplicate
-  assumes-full-fill     books the quantity that it ordered when a market order expires partly filled
+  assumes-full-fill     books the quantity that it ordered when a market order expires partly filled,
+                        and never compares it with its balance
   assumes-exits-placed  keeps waiting for the fills of exits that the exchange does not find
   ignores-the-owner     keeps offering coins that the account's owner has sold
 """
@@ -84,7 +85,7 @@ def step():
         return
     held, price = Decimal(state["held"]), api.middle()
     # A balance can lag, so only a rejected list shows that the owner has sold the coins.
-    if state.pop("is_unprotected", False) and MISTAKE != "ignores-the-owner":
+    if state.pop("is_unprotected", False) and MISTAKE not in ("ignores-the-owner", "assumes-full-fill"):
         held = min(held, api.free_coins())
         state.update(held=str(held))
     if api.is_tradable(held, price * STOP):
