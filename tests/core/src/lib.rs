@@ -33,3 +33,6 @@ mod power;
 mod retention;
 #[cfg(test)]
 mod story;
+
+#[cfg(test)]
+use libc as _;

@@ -50,6 +50,17 @@ mod tests {
         text.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
     }
 
+    /// The packages that get other features with these arguments than in the whole workspace.
+    fn with_other_features(arguments: &[&str]) -> BTreeSet<String> {
+        let mut differing = BTreeSet::new();
+        // Build scripts have their own copy of a package, whose features could hide a difference.
+        for edges in ["--edges=normal,build,dev", "--edges=normal,dev,no-proc-macro"] {
+            let selected = packages(&[arguments, &[edges]].concat());
+            differing.extend(&selected - &packages(&["--workspace", edges]));
+        }
+        differing
+    }
+
     fn name(line: &str) -> &str {
         line.split(' ').next().unwrap()
     }
@@ -78,7 +89,7 @@ mod tests {
 
     #[test]
     fn plain_cargo_test_has_the_features_of_the_workspace() {
-        assert_eq!(packages(&[]).difference(&packages(&["--workspace"])).next(), None);
+        assert_eq!(with_other_features(&[]), BTreeSet::new());
     }
 
     #[test]
@@ -87,7 +98,7 @@ mod tests {
         let mut gateway = ROWS.iter().filter(|row| row.folder.starts_with("gateway/"));
         assert_eq!(gateway.find(|row| has(&built, row.package)).map(|row| row.folder), None);
 
-        let differing = &packages(&core_packages()) - &packages(&["--workspace"]);
+        let differing = with_other_features(&core_packages());
         assert_eq!(differing.iter().find(|line| has(&built, name(line))), None);
     }
 }
