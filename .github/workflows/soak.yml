@@ -10,6 +10,8 @@ permissions:
 
 env:
   RUSTUP_TOOLCHAIN: 1.95.0
+  # GitHub promises a disk of 14 GB, and the state of incremental builds would take half of it.
+  CARGO_INCREMENTAL: 0
 
 jobs:
   soak:
