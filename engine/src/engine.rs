@@ -10,12 +10,13 @@ use crate::order_manager::closed_client_ids::{ClientIdKey, ClosedClientIds};
 use crate::order_manager::ledger::{Balance, Ledger};
 use crate::order_manager::lists::{OrderList, OrderLists};
 use crate::order_manager::orders::{Orders, Owner};
-use crate::order_manager::risk::{DAY_NS, day_of};
+use crate::order_manager::risk::day_of;
 use crate::queries::{OpenOrder, OrderBook};
 use crate::venue::reference_data::Venue;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::hint::cold_path;
+use protocol::DAY_NS;
 use protocol::command::{
     AccountName, CancelOrder, ClientOrderId, Genesis, NewOrder, ReplaceOrder, Tick,
 };

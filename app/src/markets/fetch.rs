@@ -12,11 +12,10 @@ use inspect::point_in_time::parse_time;
 use marketdata::Interval;
 use markets::fetch::{Dataset, FUNDING_RATE, MARK_KLINES, Period, download};
 use markets::time;
-use protocol::SECOND_NS;
+use protocol::DAY_NS;
 use protocol::date::day_text;
 use tracing::warn;
 
-const DAY_NS: u64 = 86_400 * SECOND_NS;
 /// 2017-01-01. Binance opened in that year.
 const FIRST_DAY: u64 = 17_167;
 

@@ -108,10 +108,12 @@ impl AccountId {
     pub const VENUE: AccountId = AccountId(0);
 }
 
-/// Nanoseconds in one millisecond, second, minute.
+/// Nanoseconds in one millisecond, second, minute, hour and day.
 pub const MILLISECOND_NS: u64 = 1_000_000;
 pub const SECOND_NS: u64 = 1_000 * MILLISECOND_NS;
 pub const MINUTE_NS: u64 = 60 * SECOND_NS;
+pub const HOUR_NS: u64 = 60 * MINUTE_NS;
+pub const DAY_NS: u64 = 24 * HOUR_NS;
 
 impl Stamp {
     /// No deadline.

@@ -55,8 +55,6 @@ pub(crate) const FUNDING_INTERVAL_S_DEFAULT: u32 = 8 * 3_600;
 /// Makes the definition from which the settings of a line differ: of a spot symbol, or of a contract.
 pub(crate) type BaseDefinition = fn(Symbol, AssetName, AssetName) -> InstrumentDefinition;
 
-pub(crate) const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
-
 /// Quotes a text so that it is one word and cannot be read as a keyword. Quotes and backslashes are escaped
 /// with `\`. A slash, which separates assets, becomes `\u002f`. [`unquoted`] is the inverse.
 pub(crate) fn quoted(text: &str) -> String {

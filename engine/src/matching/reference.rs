@@ -3,9 +3,8 @@
 
 use alloc::collections::VecDeque;
 use protocol::command::TradingRules;
-use protocol::{Price, SCALE, Side, Stamp};
+use protocol::{MILLISECOND_NS, Price, SCALE, Side, Stamp};
 
-const MILLISECOND_NS: u64 = 1_000_000;
 /// The fixed-point scale of a bucket's count and sum.
 const BUCKET_SCALE: u128 = 10_000;
 

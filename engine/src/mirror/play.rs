@@ -14,7 +14,7 @@ use protocol::synthetic::*;
 use protocol::*;
 
 /// A trade may be this much later than its command.
-const AHEAD_MAX_NS: u64 = 3_660 * crate::order_manager::risk::DAY_NS;
+const AHEAD_MAX_NS: u64 = 3_660 * protocol::DAY_NS;
 /// Trade ids stay far below the end of their range.
 const TRADE_ID_MAX: u64 = 1 << 62;
 

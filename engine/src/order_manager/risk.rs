@@ -2,9 +2,7 @@
 
 use alloc::collections::BTreeMap;
 use protocol::command::RiskLimits;
-use protocol::{AccountId, Amount, InstrumentId, Quantity, SECOND_NS, Stamp};
-
-pub(crate) const DAY_NS: u64 = 86_400 * SECOND_NS;
+use protocol::{AccountId, Amount, DAY_NS, InstrumentId, Quantity, Stamp};
 
 /// The UTC day of log time, since 1970.
 pub(crate) fn day_of(now: Stamp) -> u32 {

@@ -10,15 +10,13 @@ use core::fmt;
 use core::ops::Deref;
 
 use protocol::event::RateLimitSet;
-use protocol::{MINUTE_NS, RateLimitInterval, RateLimitKind, SECOND_NS, Stamp};
+use protocol::{DAY_NS, MINUTE_NS, RateLimitInterval, RateLimitKind, SECOND_NS, Stamp};
 
 pub use orders::{FIRST_FILL_AS_MAKER, FIRST_FILL_AS_TAKER, OrderCounts, TooManyOrders};
 pub use windows::Windows;
 
 /// The maximum number of rate limits of one kind.
 pub const RULES_PER_KIND_MAX: usize = 4;
-
-pub const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// One rate limit of the venue.
 ///

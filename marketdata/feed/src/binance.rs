@@ -27,14 +27,13 @@ use crate::venue::{
 };
 use json_scan::JsonScanner;
 use marketdata::Interval;
-use protocol::Side;
 use protocol::futures::is_funding_rate;
+use protocol::{SECOND_NS, Side};
 use std::borrow::Cow;
 use std::ops::Range;
 
 type Result<T> = std::result::Result<T, ParseError>;
 
-const SECOND_NS: u64 = 1_000_000_000;
 /// Ten minutes less than the age at which Binance closes a connection.
 const CONNECTION_AGE_NS: u64 = (24 * 3600 - 600) * SECOND_NS;
 /// Keeps the URL, which lists the streams of all symbols, below 8 KB.

@@ -16,13 +16,12 @@ use crate::venue::{
 };
 use json_scan::JsonScanner;
 use marketdata::Interval;
-use protocol::Side;
+use protocol::{SECOND_NS, Side};
 use std::borrow::Cow;
 use std::ops::Range;
 
 type Result<T> = std::result::Result<T, ParseError>;
 
-const SECOND_NS: u64 = 1_000_000_000;
 const CONNECTION_AGE_NS: u64 = (24 * 3600 - 600) * SECOND_NS;
 /// Bitget recommends fewer than 50 channels per connection, and each symbol takes two.
 const SYMBOLS_PER_CONNECTION: usize = 24;

@@ -8,7 +8,8 @@
 
 use std::collections::VecDeque;
 
-const SECOND_NS: u64 = 1_000_000_000;
+use protocol::SECOND_NS;
+
 /// Default waits after a rejection without `Retry-After`: 429 means slow down, 418 is a ban of two minutes
 /// or more.
 const SLOW_DOWN_S: u64 = 10;

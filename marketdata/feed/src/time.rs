@@ -1,7 +1,7 @@
 //! Conversion of external timestamps, in any unit, to nanoseconds.
 
-pub const SECOND_NS: u64 = 1_000_000_000;
-pub const MILLISECOND_NS: u64 = 1_000_000;
+use protocol::{MILLISECOND_NS, SECOND_NS};
+
 const MICROSECOND_NS: u64 = 1_000;
 
 /// Returns the unit, in nanoseconds, of a stamp that counts from 1970.

@@ -6,7 +6,7 @@ mod saved;
 
 use marketdata::orders::{OrderBooks, OrderChange};
 use protocol::event::{AuctionUncrossed, CommandBegan, IndicativeChanged, InstrumentDefined};
-use protocol::{Event, InstrumentId, InstrumentStatus, Price, SECOND_NS, Sequence, Side, Stamp};
+use protocol::{DAY_NS, Event, InstrumentId, InstrumentStatus, Price, Sequence, Side, Stamp};
 
 use crate::book::Book;
 use crate::message::{Body, Stock, system_event, trading_state};
@@ -14,8 +14,6 @@ use crate::mold::Session;
 use crate::scale::{Scale, tick_of};
 use encoder::Encoder;
 pub use encoder::{LeftOut, MessageSink};
-
-const DAY_NS: u64 = 86_400 * SECOND_NS;
 
 part! {
     /// The facts about an instrument that its messages need.

@@ -9,12 +9,10 @@ use node::venue::VenueState;
 use protocol::instrument::{AssetName, Symbol, SyntheticHistory};
 use protocol::price_model::{PriceModel, SetPriceModel};
 use protocol::{
-    Command, Envelope, InstrumentDefinition, InstrumentStatus, MINUTE_NS, Price, Stamp,
+    Command, DAY_NS, Envelope, InstrumentDefinition, InstrumentStatus, MINUTE_NS, Price, Stamp,
 };
 
 use crate::demo::{DemoMarket, QUIET_SYMBOL};
-
-const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// The instruments that are mirrors of generated prices.
 #[derive(Debug, Default)]

@@ -4,10 +4,9 @@ use anyhow::{Result, ensure};
 use inspect::point_in_time::utc;
 use marketdata::mirror::Speed;
 use mirror::Schedule;
-use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
+use protocol::{DAY_NS, MILLISECOND_NS, MINUTE_NS, SECOND_NS, Stamp};
 use tracing::warn;
 
-const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 /// The beginning of 1980. A number in another unit or format, such as 20240301, is read as an earlier time.
 const PLAUSIBLE_FROM: Stamp = Stamp(3_652 * DAY_NS);
 /// Every time zone differs from UTC by a multiple of this.

@@ -3,9 +3,9 @@
 
 use std::str::FromStr;
 
-use feed::time::SECOND_NS;
 use jiff::Timestamp;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
+use protocol::SECOND_NS;
 use protocol::date::days;
 
 const DAY_S: u64 = 86_400;

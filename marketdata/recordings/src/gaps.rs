@@ -6,11 +6,10 @@ use std::iter::Fuse;
 
 use anyhow::{Error, Result};
 use feed::update::{Change, Detail, Listing, MarketUpdate};
-use protocol::{MILLISECOND_NS, MINUTE_NS, Stamp};
+use protocol::{HOUR_NS, MILLISECOND_NS, MINUTE_NS, Stamp};
 
 use crate::part::UpdateIterator;
 
-const HOUR_NS: u64 = 60 * MINUTE_NS;
 /// The next candle may be late by half its length, and at most by this. A local day can have 25 hours.
 const CANDLE_DELAY_MAX_NS: u64 = HOUR_NS + MINUTE_NS;
 /// Without candles, a gap begins after this many mean pauses without an update.

@@ -5,12 +5,9 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::captures::listing::divisor;
-use feed::time::{MILLISECOND_NS, SECOND_NS};
-use protocol::MINUTE_NS;
 use protocol::date::{day_of_month, month_of_day};
+use protocol::{DAY_NS, HOUR_NS, MILLISECOND_NS, MINUTE_NS, SECOND_NS};
 
-const HOUR_NS: u64 = 60 * MINUTE_NS;
-const DAY_NS: u64 = 24 * HOUR_NS;
 /// The longest month. It stands for a month of the calendar.
 const MONTH_NS: u64 = 31 * DAY_NS;
 const INTERVAL_NS_MAX: u64 = 366 * DAY_NS;

@@ -1,7 +1,8 @@
 //! Unix times in any unit, and the formatting of UTC times.
 
 use anyhow::{Context, Result};
-use feed::time::{SECOND_NS, unit_ns};
+use feed::time::unit_ns;
+use protocol::SECOND_NS;
 use protocol::date::second_text;
 
 /// The year 2200.

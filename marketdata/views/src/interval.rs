@@ -2,10 +2,7 @@
 
 use core::fmt;
 use protocol::date::{day_of_month, month_of_day};
-use protocol::{MINUTE_NS, SECOND_NS, Stamp};
-
-const HOUR_NS: u64 = 60 * MINUTE_NS;
-const DAY_NS: u64 = 24 * HOUR_NS;
+use protocol::{DAY_NS, HOUR_NS, MINUTE_NS, SECOND_NS, Stamp};
 
 /// The time from the last Monday of 1969 to 1970. Every fixed interval but `3d` has a period that begins then.
 const MONDAY_SHIFT_NS: u64 = 3 * DAY_NS;

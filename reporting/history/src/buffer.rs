@@ -12,8 +12,8 @@ use protocol::event::{
 use protocol::futures::{FundsMoved, PositionCause, PositionChanged};
 use protocol::rules::DISCOUNT_ASSET;
 use protocol::{
-    AccountId, Amount, AssetId, Event, InstrumentId, OrderId, OrderListId, RejectReason, Side,
-    Stamp, TransferDirection, notional,
+    AccountId, Amount, AssetId, DAY_NS, Event, InstrumentId, OrderId, OrderListId, RejectReason,
+    Side, Stamp, TransferDirection, notional,
 };
 
 use crate::futures::FuturesRows;
@@ -26,8 +26,6 @@ use crate::rows::{
 
 /// The intervals that have candles.
 pub(crate) const INTERVALS: [Interval; 3] = [Interval::Minutes1, Interval::Hours1, Interval::Days1];
-
-const DAY_NS: u64 = 24 * 60 * protocol::ids::MINUTE_NS;
 
 #[derive(Debug, Default)]
 pub(crate) struct TableBuffer {

@@ -1,11 +1,9 @@
 //! The result of an account by calendar month, and before and after a date.
 
 use protocol::date::month_of_day;
-use protocol::{Amount, SECOND_NS, Stamp};
+use protocol::{Amount, DAY_NS, Stamp};
 
 use crate::math::{Ratio, UNIT};
-
-const DAY_NS: u64 = 86_400 * SECOND_NS;
 
 /// The result from the start up to a time.
 #[derive(Debug, Clone, Copy, Default)]

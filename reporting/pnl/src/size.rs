@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use protocol::{Amount, InstrumentId, MINUTE_NS, OrderId, Price, Quantity, Side, Stamp};
+use protocol::{Amount, HOUR_NS, InstrumentId, OrderId, Price, Quantity, Side, Stamp};
 
 use crate::math::{Ratio, UNIT, mul_div};
 
-const HOUR_NS: u64 = 60 * MINUTE_NS;
 /// A first or last window that is shorter than one part in this many says too little, and joins its neighbor.
 const SHORT_WINDOW_PARTS: u64 = 4;
 /// The mean impact is 2/3 of the final one, and the volatility is √(π/8) of the price range. In units of 10^-8.

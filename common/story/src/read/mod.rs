@@ -48,9 +48,9 @@ mod words;
 
 use protocol::command::*;
 use protocol::fix_session::FixSessionAction;
-use protocol::hex;
 use protocol::mirror::ClockAction;
 use protocol::*;
+use protocol::{DAY_NS, hex};
 use std::collections::BTreeMap;
 
 use crate::words::*;

@@ -1,5 +1,6 @@
 //! Splits a line into words and parses values from them.
 
+use protocol::DAY_NS;
 use protocol::futures::{AlgoKind, MarginType, PositionSide, PriceMatch};
 use protocol::*;
 use std::collections::VecDeque;

@@ -1,8 +1,8 @@
 //! Writes a log as a story that can be replayed. Each command becomes a line that parses back to the same
 //! command, stamp and origin, followed by its events.
 
-use protocol::hex;
 use protocol::*;
+use protocol::{DAY_NS, hex};
 
 use super::Story;
 use super::settings::write_second;

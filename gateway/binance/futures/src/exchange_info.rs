@@ -11,7 +11,7 @@ use gateway_core::state::limits::LimitScope;
 use marketdata::Instrument;
 use protocol::futures::{AlgoKind, FUNDING_RATE_MAX, TRIGGER_PROTECT};
 use protocol::instrument::{Filters, LotSize};
-use protocol::{InstrumentStatus, MILLISECOND_NS, MINUTE_NS, SCALE, Stamp};
+use protocol::{HOUR_NS, InstrumentStatus, MILLISECOND_NS, SCALE, Stamp};
 
 use crate::fields::Fields;
 use crate::read::{self, Listed, places};
@@ -92,7 +92,6 @@ pub(crate) fn delivery_date(instrument: &Instrument) -> Stamp {
 
 /// A mirrored contract pays when its source does, so the time since its last payment tells the interval.
 fn funding_hours(views: &Views, (instrument, contract): Listed<'_>) -> u64 {
-    const HOUR_NS: u64 = 60 * MINUTE_NS;
     let (defined, next) = (
         u64::from(contract.definition.funding_interval_s.div_ceil(3_600)),
         contract.next_funding.0,

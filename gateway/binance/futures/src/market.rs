@@ -7,9 +7,8 @@ use binance_api::params::Params;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
-use gateway_core::state::limits::DAY_NS;
 use marketdata::{Instrument, Interval, PriceSeries, Ticker};
-use protocol::{Amount, Price, SCALE, Side, Stamp};
+use protocol::{Amount, DAY_NS, Price, SCALE, Side, Stamp};
 
 use crate::fields::Fields;
 use crate::read::{self, LIMIT_MAX, Listed};

@@ -12,11 +12,9 @@ use cli_support::progress::Progress;
 use itch::{Message, MessageSink, Session, Translator};
 use node::offline::{Commands, Folder, ReplayStart};
 use protocol::date::day_text;
-use protocol::{SECOND_NS, Stamp};
+use protocol::{DAY_NS, Stamp};
 use tempfile::NamedTempFile;
 use tracing::warn;
-
-const DAY_NS: u64 = 86_400 * SECOND_NS;
 
 /// Writes a file for each day, or only for `day`. `translator_of` gets the state with which the log begins.
 pub fn export(

@@ -24,7 +24,7 @@ use crate::adapter::{Action, Input, Mark, Note, Sink, Trade};
 use crate::description::server_time;
 use crate::session::Session;
 use crate::venue::regional_advice;
-use protocol::FeedEvent;
+use protocol::{FeedEvent, MILLISECOND_NS, SECOND_NS};
 
 /// The maximum number of queued outgoing messages: the subscriptions of one connection and a keep-alive.
 const TEXTS_MAX: usize = 4_096;
@@ -32,8 +32,6 @@ const TEXTS_MAX: usize = 4_096;
 const RESPONSES_MAX: usize = 64;
 /// The id of the request for the venue's clock. Those of a session count from 1.
 const CLOCK_REQUEST: u64 = 0;
-const MILLISECOND_NS: u64 = 1_000_000;
-const SECOND_NS: u64 = 1_000_000_000;
 
 /// The components of one connection.
 pub(super) struct ConnectionParts {

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use anyhow::{Error, Result, anyhow};
-use feed::time::MILLISECOND_NS;
+use protocol::MILLISECOND_NS;
 
 use crate::formats::row::{Event, Name, Notes, Reader, Row};
 use crate::time::shown;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
-use feed::time::SECOND_NS;
+use protocol::SECOND_NS;
 
 use super::sequence::{CandleSequence, REPEATED};
 use super::snapshots::LevelSnapshots;

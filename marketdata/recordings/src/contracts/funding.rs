@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
 use feed::update::{Change, MarketUpdate};
-use protocol::{MILLISECOND_NS, MINUTE_NS, Stamp};
+use protocol::{DAY_NS, MILLISECOND_NS, MINUTE_NS, Stamp};
 
 use super::coverage::joined;
 use crate::time::shown;
@@ -15,7 +15,6 @@ const PAYMENTS_MAX: usize = 1_000_000;
 const INTERVAL_DEFAULT_NS: u64 = 8 * 60 * MINUTE_NS;
 /// Rows that are closer together than this are not payments, but samples of the expected rate.
 const INTERVAL_MIN_NS: u64 = 60 * MINUTE_NS;
-const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// The rate and the interval of each payment of one symbol, by time.
 #[derive(Default)]

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail, ensure};
-use feed::time::SECOND_NS;
-use protocol::MINUTE_NS;
+use protocol::{MINUTE_NS, SECOND_NS};
 
 use super::layout::{Column, Layout, Publisher};
 use super::number::{DecimalMark, is_missing};

@@ -3,8 +3,7 @@
 use std::collections::VecDeque;
 
 use anyhow::{Context, Result, ensure};
-use feed::time::{MILLISECOND_NS, SECOND_NS};
-use protocol::Side;
+use protocol::{MILLISECOND_NS, SECOND_NS, Side};
 
 use super::book_table::ListReader;
 use super::divisions::{Divider, Point};

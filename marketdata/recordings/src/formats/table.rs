@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, anyhow, ensure};
 use csv::ByteRecord;
-use feed::time::MILLISECOND_NS;
+use protocol::{HOUR_NS, MILLISECOND_NS};
 
 use super::columns::Columns;
 use super::container::Container;
@@ -14,7 +14,6 @@ use crate::input::Input;
 use crate::interval::Interval;
 use crate::time::{TIME_MAX, from_count};
 
-const HOUR_NS: u64 = 3_600_000 * MILLISECOND_NS;
 /// Databento's price for "none".
 const UNDEFINED_PRICE: &[u8] = b"9223372036854775807";
 const NOT_A_TIME: &str =

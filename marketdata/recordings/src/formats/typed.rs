@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::io::Write;
 
-use feed::time::SECOND_NS;
+use protocol::SECOND_NS;
 use protocol::date::{day_text, second_text};
 
 /// What the integers of a column count.

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use feed::adapter::{self, BINANCE_US, GENERATED_A, GENERATED_B, Venue};
 use feed::binance::Binance;
 use feed::bitget::{Bitget, Channel, Product, Version};
-use feed::time::{SECOND_NS, unit_ns};
+use feed::time::unit_ns;
 use feed::url;
 use json_scan::JsonScanner;
+use protocol::SECOND_NS;
 
 /// A parsed line.
 pub(super) enum Line<'a> {

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use feed::time::SECOND_NS;
+use protocol::SECOND_NS;
 
 use super::line::stamp_ns;
 use super::*;

@@ -7,7 +7,7 @@ use std::io::{self, Write};
 use protocol::date::{day_text, days};
 use protocol::rules::DISCOUNT_ASSET;
 use protocol::text::grouped;
-use protocol::{Amount, MINUTE_NS};
+use protocol::{Amount, DAY_NS};
 use serde_json::{Value as Json, json};
 
 use super::cell::OneLine;
@@ -20,7 +20,6 @@ use crate::value::{Row, quoted};
 
 /// The most pairs of account and instrument in the text output. The JSON output has all.
 const SHOWN_MAX: usize = 20;
-const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// The report of one day.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use pnl::{Fill, MIRROR_ACCOUNT, RejectedOrders, Summary, Tracker};
 use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
 use protocol::{
-    AccountId, Amount, AssetId, InstrumentId, MINUTE_NS, OrderId, Price, Quantity, Side, Stamp,
+    AccountId, Amount, AssetId, DAY_NS, InstrumentId, OrderId, Price, Quantity, Side, Stamp,
 };
 
 use super::error::Error;
@@ -15,7 +15,6 @@ use crate::database::Database;
 use crate::tables::*;
 use crate::value::{Row, quoted};
 
-const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 /// The number of trades of a symbol that are read at once.
 const TRADES_PER_READ: u64 = 4_096;
 

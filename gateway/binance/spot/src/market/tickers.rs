@@ -2,7 +2,7 @@
 
 use gateway_core::error::ApiError;
 use marketdata::{Instrument, Market, Ticker};
-use protocol::{MINUTE_NS, Price, Stamp};
+use protocol::{DAY_NS, HOUR_NS, MINUTE_NS, Price, Stamp};
 
 use super::read::{self, SymbolSelection};
 use binance_api::endpoint::Call;
@@ -10,8 +10,6 @@ use binance_api::market_data::{best, change, prices, volumes};
 use binance_api::params::Params;
 use binance_api::rows::Rows;
 
-const HOUR_NS: u64 = 60 * MINUTE_NS;
-const DAY_NS: u64 = 24 * HOUR_NS;
 /// The maximum number of symbols in one request for windows or trading days.
 const SYMBOLS_MAX: usize = 100;
 

@@ -3,9 +3,9 @@
 
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use protocol::AccountId;
 use protocol::command::ApiKey;
 use protocol::random::Random;
+use protocol::{AccountId, DAY_NS};
 
 use protocol::event::RateLimitSet;
 use protocol::{MINUTE_NS, RateLimitInterval, RateLimitKind, SECOND_NS, Stamp};

@@ -5,10 +5,10 @@ use core::net::IpAddr;
 use std::collections::HashMap;
 
 use protocol::command::ApiKey;
-use protocol::{MINUTE_NS, RateLimitKind, Stamp};
+use protocol::{DAY_NS, MINUTE_NS, RateLimitKind, Stamp};
 
 use super::recent::RecentMap;
-use super::{DAY_NS, RateLimitStatus, Rule, Rules, Statuses, Windows, seconds_until};
+use super::{RateLimitStatus, Rule, Rules, Statuses, Windows, seconds_until};
 
 /// The maximum number of clients whose counts are kept.
 pub const CLIENTS_MAX: usize = 32_768;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow, bail};
 use feed::update::Listing;
-use protocol::SECOND_NS;
+use protocol::{DAY_NS, HOUR_NS};
 
 use super::format::{PairReader, Step, price};
 use super::replay::Replay;
@@ -14,9 +14,6 @@ use crate::captures::cme;
 use crate::captures::flow::{Clock, ReplayStep, ReplayedEvent, Scan};
 use crate::captures::listing::{CENT, PriceStats, found};
 use crate::lines;
-
-const HOUR_NS: u64 = 3_600 * SECOND_NS;
-const DAY_NS: u64 = 24 * HOUR_NS;
 
 /// A message file and its book file, or an archive with both.
 type Pair = (PathBuf, Option<PathBuf>);
@@ -189,7 +186,7 @@ mod tests {
             ["2006-03-31", "2006-04-03", "2006-10-27", "2006-10-30"].map(behind),
             [5, 4, 4, 5]
         );
-        assert_eq!(midnight_ns("2012-06-21"), Some(1_340_251_200 * SECOND_NS));
+        assert_eq!(midnight_ns("2012-06-21"), Some(1_340_251_200 * protocol::SECOND_NS));
         assert_eq!(midnight_ns("2012-02-30"), None);
     }
 }

@@ -16,6 +16,7 @@ use crate::database::Database;
 use crate::tables::{Kind, Table};
 use cli_support::atomic_file::write_atomically;
 pub use csv_file::escape_formula;
+use protocol::DAY_NS;
 use protocol::date::day_text;
 pub use sink::{Schema, Sink};
 
@@ -58,7 +59,6 @@ pub fn of_day(table: &Table, day: u64) -> Option<String> {
     if table.column("day").is_some() {
         return Some(format!("day = '{}'", day_text(day)));
     }
-    const DAY_NS: u64 = 24 * 60 * protocol::MINUTE_NS;
     let time = ["time", "created", "opened"].into_iter();
     let time =
         time.filter_map(|name| table.column(name)).find(|column| column.kind == Kind::Time)?;
