@@ -21,25 +21,16 @@ const TITLE_SYMBOLS_MAX: usize = 4;
 /// A longer line is cut short in a terminal.
 const LINE_LENGTH_MAX: usize = 1_000;
 
-/// Who moves the clock, and how fast.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mode {
-    Lockstep,
-    /// Both clocks stand while the bot works, and jump when it waits.
-    SkipIdle,
-    /// The exchange's clock and the bot's own run at the same, changed speed.
-    Accelerated,
-    RealTime,
-}
-
-impl Mode {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Mode::Lockstep => "lockstep",
-            Mode::SkipIdle => "skip-idle",
-            Mode::Accelerated => "accelerated",
-            Mode::RealTime => "real-time",
-        }
+protocol::text_enum! {
+    /// Who moves the clock, and how fast.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Mode {
+        Lockstep = "lockstep",
+        /// Both clocks stand while the bot works, and jump when it waits.
+        SkipIdle = "skip-idle",
+        /// The exchange's clock and the bot's own run at the same, changed speed.
+        Accelerated = "accelerated",
+        RealTime = "real-time",
     }
 }
 
@@ -117,27 +108,19 @@ impl fmt::Display for Problem {
     }
 }
 
-/// What a recording has of a market.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum DataKind {
-    Candles,
-    Trades,
-    Quotes,
-    Levels,
-    Orders,
+protocol::text_enum! {
+    /// What a recording has of a market.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum DataKind {
+        Candles = "candles",
+        Trades = "trades",
+        Quotes = "quotes",
+        Levels = "levels",
+        Orders = "orders",
+    }
 }
 
 impl DataKind {
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            DataKind::Candles => "candles",
-            DataKind::Trades => "trades",
-            DataKind::Quotes => "quotes",
-            DataKind::Levels => "levels",
-            DataKind::Orders => "orders",
-        }
-    }
-
     /// What a result on this kind of data cannot know.
     pub(crate) const fn limits(self) -> &'static [&'static str] {
         match self {

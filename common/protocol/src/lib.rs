@@ -37,6 +37,7 @@ pub mod rules;
 pub mod saved;
 pub mod synthetic;
 pub mod text;
+mod text_enum;
 pub mod words;
 
 pub use command::{ApiKey, COMMAND_SCHEMA, Command, CommandRecord, Envelope, Origin};

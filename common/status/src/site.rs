@@ -6,47 +6,29 @@ const FORMER_NOT_FENCED: &str = "standby: the former primary is not fenced yet, 
                                  from it, and keep its addresses in standby.of. If it is lost for good, restart this \
                                  exchange without standby.of, and without the file `standby` in its data folder";
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum SiteRole {
-    #[default]
-    Primary,
-    Standby,
-    /// A former primary. Another site has taken over, or is about to.
-    Fenced,
-}
-
-impl SiteRole {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            SiteRole::Primary => "primary",
-            SiteRole::Standby => "standby",
-            SiteRole::Fenced => "fenced",
-        }
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+    pub enum SiteRole {
+        #[default]
+        Primary = "primary",
+        Standby = "standby",
+        /// A former primary. Another site has taken over, or is about to.
+        Fenced = "fenced",
     }
 }
 
-/// What a standby is doing.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum FollowState {
-    #[default]
-    Disconnected,
-    Following,
-    FetchingSnapshot,
-    /// The primary has another log. The standby keeps its own.
-    Diverged,
-    /// The primary's rules are newer than this program.
-    TooOld,
-}
-
-impl FollowState {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            FollowState::Disconnected => "disconnected",
-            FollowState::Following => "following",
-            FollowState::FetchingSnapshot => "fetching a snapshot",
-            FollowState::Diverged => "diverged",
-            FollowState::TooOld => "too old",
-        }
+protocol::text_enum! {
+    /// What a standby is doing.
+    #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+    pub enum FollowState {
+        #[default]
+        Disconnected = "disconnected",
+        Following = "following",
+        FetchingSnapshot = "fetching a snapshot",
+        /// The primary has another log. The standby keeps its own.
+        Diverged = "diverged",
+        /// The primary's rules are newer than this program.
+        TooOld = "too old",
     }
 }
 

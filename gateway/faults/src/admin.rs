@@ -113,7 +113,7 @@ fn lane_json(lane: &Lane) -> Value {
     let mut json =
         json!({ "name": lane.name, "http": http, "ws": ws, "record": lane.record.is_some() });
     for (kind, port) in &lane.fix_ports {
-        json["fix"][kind.name()] = format!("127.0.0.1:{port}").into();
+        json["fix"][kind.as_str()] = format!("127.0.0.1:{port}").into();
     }
     json
 }

@@ -20,21 +20,13 @@ pub(crate) fn now_ms() -> u64 {
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// The purpose of a FIX port. A lane with fixed ports has them in this order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum FixPort {
-    OrderEntry,
-    DropCopy,
-    MarketData,
-}
-
-impl FixPort {
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            FixPort::OrderEntry => "orderEntry",
-            FixPort::DropCopy => "dropCopy",
-            FixPort::MarketData => "marketData",
-        }
+protocol::text_enum! {
+    /// The purpose of a FIX port. A lane with fixed ports has them in this order.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum FixPort {
+        OrderEntry = "orderEntry",
+        DropCopy = "dropCopy",
+        MarketData = "marketData",
     }
 }
 

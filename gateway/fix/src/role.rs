@@ -7,26 +7,19 @@ use gateway_core::options::FixOptions;
 use gateway_faults::FixPort;
 use protocol::command::key_permission;
 
-/// The purpose of a port.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Role {
-    OrderEntry,
-    DropCopy,
-    MarketData,
+protocol::text_enum! {
+    /// The purpose of a port.
+    ///
+    /// The texts are the names in settings and metrics.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+    pub enum Role {
+        OrderEntry = "order_entry",
+        DropCopy = "drop_copy",
+        MarketData = "market_data",
+    }
 }
 
 impl Role {
-    pub const ALL: [Role; 3] = [Role::OrderEntry, Role::DropCopy, Role::MarketData];
-
-    /// Returns its name in settings and metrics.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Role::OrderEntry => "order_entry",
-            Role::DropCopy => "drop_copy",
-            Role::MarketData => "market_data",
-        }
-    }
-
     /// Returns the configured address of its port.
     pub const fn address(self, options: &FixOptions) -> Option<SocketAddr> {
         match self {

@@ -48,27 +48,17 @@ pub enum Product {
     UsdcFutures,
 }
 
-/// The depth channel to subscribe to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Channel {
-    Books,
-    Books1,
-    Books5,
-    /// Only in v2.
-    Books15,
-    /// Only in v3.
-    Books50,
-}
-
-impl Channel {
-    fn name(self) -> &'static str {
-        match self {
-            Channel::Books => "books",
-            Channel::Books1 => "books1",
-            Channel::Books5 => "books5",
-            Channel::Books15 => "books15",
-            Channel::Books50 => "books50",
-        }
+protocol::text_enum! {
+    /// The depth channel to subscribe to.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Channel {
+        Books = "books",
+        Books1 = "books1",
+        Books5 = "books5",
+        /// Only in v2.
+        Books15 = "books15",
+        /// Only in v3.
+        Books50 = "books50",
     }
 }
 
@@ -204,7 +194,7 @@ impl Venue for Bitget {
             Version::V2 => "trade",
             Version::V3 => "publicTrade",
         };
-        let channels = [self.channel.name(), trades];
+        let channels = [self.channel.as_str(), trades];
         let arguments =
             symbols.iter().flat_map(|symbol| channels.map(|it| self.argument(it, symbol)));
         let arguments: Vec<String> = arguments.collect();
@@ -212,7 +202,7 @@ impl Venue for Bitget {
     }
 
     fn snapshot(&self, symbol: &str) -> SnapshotMethod {
-        let argument = [self.argument(self.channel.name(), symbol)];
+        let argument = [self.argument(self.channel.as_str(), symbol)];
         SnapshotMethod::Stream {
             texts: vec![operation("unsubscribe", &argument), operation("subscribe", &argument)],
             levels_max: match self.channel {

@@ -1,6 +1,5 @@
 //! Binance's candle intervals, and the boundaries of their periods.
 
-use core::fmt;
 use protocol::date::{day_of_month, month_of_day};
 use protocol::{DAY_NS, HOUR_NS, MINUTE_NS, SECOND_NS, Stamp};
 
@@ -10,79 +9,36 @@ const THREE_DAYS_SHIFT_NS: u64 = 2 * DAY_NS;
 
 const OFFSET_MINUTES_MAX: i32 = 24 * 60 - 1;
 
-/// Length of a candle's period.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum Interval {
-    Seconds1,
-    Minutes1,
-    Minutes3,
-    Minutes5,
-    Minutes15,
-    Minutes30,
-    Hours1,
-    Hours2,
-    Hours4,
-    Hours6,
-    Hours8,
-    Hours12,
-    Days1,
-    /// Counted from 2 January 1970, like Binance's.
-    Days3,
-    /// From Monday.
-    Weeks1,
-    /// A calendar month.
-    Months1,
+protocol::text_enum! {
+    /// Length of a candle's period.
+    ///
+    /// The variants go from short to long. In Binance's names, minutes and months differ only in case.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    #[repr(u8)]
+    pub enum Interval {
+        Seconds1 = "1s",
+        Minutes1 = "1m",
+        Minutes3 = "3m",
+        Minutes5 = "5m",
+        Minutes15 = "15m",
+        Minutes30 = "30m",
+        Hours1 = "1h",
+        Hours2 = "2h",
+        Hours4 = "4h",
+        Hours6 = "6h",
+        Hours8 = "8h",
+        Hours12 = "12h",
+        Days1 = "1d",
+        /// Counted from 2 January 1970, like Binance's.
+        Days3 = "3d",
+        /// From Monday.
+        Weeks1 = "1w",
+        /// A calendar month.
+        Months1 = "1M",
+    }
 }
 
 impl Interval {
-    /// From short to long. An interval's index here is its number.
-    pub const ALL: [Interval; 16] = [
-        Interval::Seconds1,
-        Interval::Minutes1,
-        Interval::Minutes3,
-        Interval::Minutes5,
-        Interval::Minutes15,
-        Interval::Minutes30,
-        Interval::Hours1,
-        Interval::Hours2,
-        Interval::Hours4,
-        Interval::Hours6,
-        Interval::Hours8,
-        Interval::Hours12,
-        Interval::Days1,
-        Interval::Days3,
-        Interval::Weeks1,
-        Interval::Months1,
-    ];
-
-    /// Returns Binance's name of the interval. Minutes and months differ only in case.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Interval::Seconds1 => "1s",
-            Interval::Minutes1 => "1m",
-            Interval::Minutes3 => "3m",
-            Interval::Minutes5 => "5m",
-            Interval::Minutes15 => "15m",
-            Interval::Minutes30 => "30m",
-            Interval::Hours1 => "1h",
-            Interval::Hours2 => "2h",
-            Interval::Hours4 => "4h",
-            Interval::Hours6 => "6h",
-            Interval::Hours8 => "8h",
-            Interval::Hours12 => "12h",
-            Interval::Days1 => "1d",
-            Interval::Days3 => "3d",
-            Interval::Weeks1 => "1w",
-            Interval::Months1 => "1M",
-        }
-    }
-
-    /// The interval with this text.
-    pub fn parse(text: &str) -> Option<Interval> {
-        Interval::ALL.into_iter().find(|interval| interval.as_str() == text)
-    }
-
     /// Returns the nanoseconds of one period, or `None` for months.
     pub const fn length_ns(self) -> Option<u64> {
         Some(match self {
@@ -136,12 +92,6 @@ impl Interval {
     /// microseconds, it is Binance's close time.
     pub fn close_time(self, stamp: Stamp, offset_minutes: i32) -> Stamp {
         Stamp(self.next_open(stamp, offset_minutes).0.saturating_sub(1))
-    }
-}
-
-impl fmt::Display for Interval {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.as_str())
     }
 }
 

@@ -27,27 +27,17 @@ use rustls::{
 const BINDING_LABEL: &[u8] = b"EXPORTER-Channel-Binding";
 const BINDING_LENGTH: usize = 32;
 
-/// A node's policy for its links: the setting `cluster.encryption`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Encryption {
-    /// No link is encrypted.
-    #[default]
-    Off,
-    /// A link is encrypted unless the other node has `Off`.
-    Preferred,
-    /// There is no link to a node that has `Off`.
-    Required,
-}
-
-impl Encryption {
-    pub const ALL: [Encryption; 3] = [Encryption::Off, Encryption::Preferred, Encryption::Required];
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Encryption::Off => "off",
-            Encryption::Preferred => "preferred",
-            Encryption::Required => "required",
-        }
+protocol::text_enum! {
+    /// A node's policy for its links: the setting `cluster.encryption`.
+    #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+    pub enum Encryption {
+        /// No link is encrypted.
+        #[default]
+        Off = "off",
+        /// A link is encrypted unless the other node has `Off`.
+        Preferred = "preferred",
+        /// There is no link to a node that has `Off`.
+        Required = "required",
     }
 }
 

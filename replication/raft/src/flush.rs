@@ -9,24 +9,16 @@ use store::segment::Tail;
 use store::writer::Syncer;
 use store::{ClusterFacts, Durable, DurableFacts, Error};
 
-/// What a commit waits for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Durability {
-    /// Nothing: the log survives the process, not the machine.
-    Memory,
-    /// The page cache: at most the interval is lost when the power goes, never a hole.
-    Async,
-    /// The disk.
-    Sync,
-}
-
-impl Durability {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Durability::Memory => "memory",
-            Durability::Async => "async",
-            Durability::Sync => "sync",
-        }
+protocol::text_enum! {
+    /// What a commit waits for.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Durability {
+        /// Nothing: the log survives the process, not the machine.
+        Memory = "memory",
+        /// The page cache: at most the interval is lost when the power goes, never a hole.
+        Async = "async",
+        /// The disk.
+        Sync = "sync",
     }
 }
 

@@ -21,7 +21,7 @@ const RATE: &str = "OUTCRY_CRASH_RATE";
 /// Does nothing except in the child process, where it simulates until it is killed.
 pub fn simulate_if_child() {
     let Some(folder) = std::env::var_os(FOLDER) else { return };
-    let durability = durability_of(&std::env::var(DURABILITY).unwrap());
+    let durability = Durability::parse(&std::env::var(DURABILITY).unwrap()).unwrap();
     let seed: u64 = std::env::var(SEED).unwrap().parse().unwrap();
     let rate = std::env::var(RATE).unwrap().parse().unwrap();
     let simulation = simulation::Simulation { rate, ..small(seed, u64::MAX) };
@@ -38,11 +38,6 @@ pub fn simulate_if_child() {
     let responses = Box::new(std::io::stdout());
     let options = on_disk(Path::new(&folder), durability);
     run(&simulation, &options, &threads, &signals, Some(responses)).unwrap();
-}
-
-fn durability_of(name: &str) -> Durability {
-    let all = [Durability::Memory, Durability::Async, Durability::Sync];
-    all.into_iter().find(|durability| durability.as_str() == name).unwrap()
 }
 
 /// `test` names a test of this program that begins with [`simulate_if_child`]. `rate` is in commands per second.

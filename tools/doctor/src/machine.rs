@@ -93,22 +93,14 @@ fn existing(data: &Path) -> &Path {
     data.ancestors().find(|it| it.is_dir()).unwrap_or(Path::new("/"))
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum State {
-    /// It costs latency or safety here.
-    Costs,
-    Fine,
-    /// Unknown: the machine does not expose it, as is common on virtual machines.
-    NotSeen,
-}
-
-impl State {
-    pub(super) const fn as_str(self) -> &'static str {
-        match self {
-            State::Costs => "costs",
-            State::Fine => "fine",
-            State::NotSeen => "not seen",
-        }
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub(super) enum State {
+        /// It costs latency or safety here.
+        Costs = "costs",
+        Fine = "fine",
+        /// Unknown: the machine does not expose it, as is common on virtual machines.
+        NotSeen = "not seen",
     }
 }
 

@@ -131,7 +131,7 @@ impl History {
         ensure!(!orders.is_empty(), "{}", self.reason_for_no_order(&errors));
         let findings = self.findings(controls);
         for DrillFinding { name, finding, .. } in &findings {
-            writeln!(out, "{name:<20}{:<11}{}", finding.outcome.name(), finding.evidence)?;
+            writeln!(out, "{name:<20}{:<11}{}", finding.outcome.as_str(), finding.evidence)?;
         }
         let open = orders.values().filter(|it| it.closed.is_none()).count();
         writeln!(out, "\n{}; {open} of them left open at the end", count(orders.len(), "order"))?;

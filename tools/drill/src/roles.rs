@@ -10,14 +10,16 @@ use crate::cluster_client::ClusterClient;
 /// The interval between two status requests.
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Role {
-    Leader,
-    Follower,
-    /// Replicates without a vote.
-    Learner,
-    /// Does not respond.
-    Unreachable,
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub(super) enum Role {
+        Leader = "leads",
+        Follower = "follows",
+        /// Replicates without a vote.
+        Learner = "learns",
+        /// Does not respond.
+        Unreachable = "away",
+    }
 }
 
 impl Role {
@@ -26,15 +28,6 @@ impl Role {
             "leader" | "alone" => Role::Leader,
             "learner" => Role::Learner,
             _ => Role::Follower,
-        }
-    }
-
-    pub(super) const fn as_str(self) -> &'static str {
-        match self {
-            Role::Leader => "leads",
-            Role::Follower => "follows",
-            Role::Learner => "learns",
-            Role::Unreachable => "away",
         }
     }
 }

@@ -194,30 +194,22 @@ impl Check {
     }
 }
 
-/// From the least to the most important for a verdict.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Outcome {
-    /// The bot was never in a situation in which it could have failed the check.
-    #[default]
-    NotTried,
-    Passed,
-    Unclear,
-    /// The bot still has time to react.
-    Pending,
-    Failed,
+protocol::text_enum! {
+    /// From the least to the most important for a verdict.
+    #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Outcome {
+        /// The bot was never in a situation in which it could have failed the check.
+        #[default]
+        NotTried = "not tried",
+        Passed = "passed",
+        Unclear = "unclear",
+        /// The bot still has time to react.
+        Pending = "pending",
+        Failed = "FAILED",
+    }
 }
 
 impl Outcome {
-    pub fn name(self) -> &'static str {
-        match self {
-            Outcome::NotTried => "not tried",
-            Outcome::Passed => "passed",
-            Outcome::Pending => "pending",
-            Outcome::Unclear => "unclear",
-            Outcome::Failed => "FAILED",
-        }
-    }
-
     pub(crate) fn because(self, evidence: impl Into<String>) -> Finding {
         Finding { outcome: self, evidence: evidence.into(), entry: None }
     }

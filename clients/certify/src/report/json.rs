@@ -21,12 +21,12 @@ pub(super) fn document(report: &Report) -> String {
 
 fn scenario(verdict: &Verdict) -> Value {
     let checks = verdict.findings.iter().map(|(check, it)| {
-        let outcome = it.outcome.name().to_lowercase();
+        let outcome = it.outcome.as_str().to_lowercase();
         json!({ "check": check, "verdict": outcome, "evidence": it.evidence, "entry": it.entry })
     });
     let kinds = verdict.kinds.iter().filter_map(|(kind, it)| {
 let it = it.as_ref()?;
-Some(json!({ "kind": kind, "verdict": it.outcome.name().to_lowercase(), "evidence": it.evidence }))
+Some(json!({ "kind": kind, "verdict": it.outcome.as_str().to_lowercase(), "evidence": it.evidence }))
 });
     let timeline = verdict.timeline.iter().map(|it| {
         json!({
@@ -41,7 +41,7 @@ Some(json!({ "kind": kind, "verdict": it.outcome.name().to_lowercase(), "evidenc
     json!({
         "name": verdict.scenario,
         "seed": verdict.seed,
-        "verdict": verdict.outcome.name().to_lowercase(),
+        "verdict": verdict.outcome.as_str().to_lowercase(),
         "evidence": verdict.evidence,
         "passNeeds": verdict.needed,
         "expect": verdict.expectations,

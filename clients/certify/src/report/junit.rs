@@ -35,7 +35,7 @@ fn is_failure(report: &Report, verdict: &Verdict) -> bool {
 }
 
 fn case(report: &Report, verdict: &Verdict) -> String {
-    let message = escaped(&format!("{}: {}", verdict.outcome.name(), verdict.headline()));
+    let message = escaped(&format!("{}: {}", verdict.outcome.as_str(), verdict.headline()));
     let again = escaped(&verdict.again);
     let further =
         String::from_iter(verdict.further_evidence().iter().map(|line| escaped(line) + "\n"));

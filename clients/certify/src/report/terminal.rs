@@ -41,7 +41,7 @@ pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
     }
     let width = name_width(report);
     let mut start =
-        format!("{:width$} {:OUTCOME_WIDTH$}", report.name(verdict), verdict.outcome.name());
+        format!("{:width$} {:OUTCOME_WIDTH$}", report.name(verdict), verdict.outcome.as_str());
     let indented = |line: &String| {
         let start = std::mem::replace(&mut start, " ".repeat(width + 1 + OUTCOME_WIDTH));
         format!("{start} {}\n", one_line(line, LINE_LENGTH_MAX))
@@ -50,7 +50,7 @@ pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
 }
 
 pub(crate) fn summary(report: &Report) -> String {
-    let counts = OUTCOMES.map(|it| format!("{} {}", report.count(it), it.name().to_lowercase()));
+    let counts = OUTCOMES.map(|it| format!("{} {}", report.count(it), it.as_str().to_lowercase()));
     let time = duration(report.duration / 1_000 * 1_000);
     let failure = report.first_failure().filter(|_| report.has_several_seeds);
     let again =
@@ -76,8 +76,10 @@ fn kind_table(report: &Report) -> String {
     };
     let mut table = line("", report.used_kinds().iter().map(|it| it.name()).collect());
     for (name, cells) in rows {
-        table +=
-            &line(&name, cells.iter().map(|it| it.map_or("-", Outcome::name).to_owned()).collect());
+        table += &line(
+            &name,
+            cells.iter().map(|it| it.map_or("-", Outcome::as_str).to_owned()).collect(),
+        );
     }
     format!("{}\n\n", (table + &report.unused_kinds()).trim_end())
 }

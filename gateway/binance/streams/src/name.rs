@@ -100,23 +100,17 @@ impl Zone {
     }
 }
 
-/// Width of a rolling window ticker.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Window {
-    Hour1,
-    Hours4,
-    Day1,
+protocol::text_enum! {
+    /// Width of a rolling window ticker.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Window {
+        Hour1 = "1h",
+        Hours4 = "4h",
+        Day1 = "1d",
+    }
 }
 
 impl Window {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Window::Hour1 => "1h",
-            Window::Hours4 => "4h",
-            Window::Day1 => "1d",
-        }
-    }
-
     /// Returns the value of the field `e`.
     pub const fn event_name(self) -> &'static str {
         match self {
@@ -131,15 +125,6 @@ impl Window {
             Window::Hour1 => 60 * MINUTE_NS,
             Window::Hours4 => 4 * 60 * MINUTE_NS,
             Window::Day1 => 24 * 60 * MINUTE_NS,
-        }
-    }
-
-    fn parse(text: &str) -> Option<Window> {
-        match text {
-            "1h" => Some(Window::Hour1),
-            "4h" => Some(Window::Hours4),
-            "1d" => Some(Window::Day1),
-            _ => None,
         }
     }
 }
@@ -210,26 +195,14 @@ pub enum Topic {
     Liquidation,
 }
 
-/// The content of an SBE stream. Only SBE connections have these, and they have no others.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum SbeTopic {
-    Trade,
-    BestBidAsk,
-    Depth,
-    Depth20,
-}
-
-impl SbeTopic {
-    const ALL: [SbeTopic; 4] =
-        [SbeTopic::Trade, SbeTopic::BestBidAsk, SbeTopic::Depth, SbeTopic::Depth20];
-
-    const fn as_str(self) -> &'static str {
-        match self {
-            SbeTopic::Trade => "trade",
-            SbeTopic::BestBidAsk => "bestBidAsk",
-            SbeTopic::Depth => "depth",
-            SbeTopic::Depth20 => "depth20",
-        }
+protocol::text_enum! {
+    /// The content of an SBE stream. Only SBE connections have these, and they have no others.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum SbeTopic {
+        Trade = "trade",
+        BestBidAsk = "bestBidAsk",
+        Depth = "depth",
+        Depth20 = "depth20",
     }
 }
 

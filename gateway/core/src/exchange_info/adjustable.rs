@@ -6,38 +6,24 @@ use protocol::{Amount, Filters, Price, Quantity};
 /// Binance's window of the average price, for a NOTIONAL filter that is added.
 const AVERAGE_MINUTES: u32 = 5;
 
-/// One value of an instrument's filters, in units of 10^-8.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Adjustable {
-    TickSize,
-    StepSize,
-    MinQty,
-    MaxQty,
-    MinPrice,
-    MaxPrice,
-    MinNotional,
+protocol::text_enum! {
+    /// One value of an instrument's filters, in units of 10^-8.
+    ///
+    /// The texts are the names in exchangeInfo. The log records a checksum of each value in this order, so a new one
+    /// goes last.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Adjustable {
+        TickSize = "tickSize",
+        StepSize = "stepSize",
+        MinQty = "minQty",
+        MaxQty = "maxQty",
+        MinPrice = "minPrice",
+        MaxPrice = "maxPrice",
+        MinNotional = "minNotional",
+    }
 }
 
 impl Adjustable {
-    /// The log records a checksum of each value in this order, so a new one goes last.
-    pub const ALL: [Adjustable; 7] = {
-        use Adjustable::*;
-        [TickSize, StepSize, MinQty, MaxQty, MinPrice, MaxPrice, MinNotional]
-    };
-
-    /// Its name in exchangeInfo.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Adjustable::TickSize => "tickSize",
-            Adjustable::StepSize => "stepSize",
-            Adjustable::MinQty => "minQty",
-            Adjustable::MaxQty => "maxQty",
-            Adjustable::MinPrice => "minPrice",
-            Adjustable::MaxPrice => "maxPrice",
-            Adjustable::MinNotional => "minNotional",
-        }
-    }
-
     /// Returns the value in force; 0 if its filter is absent.
     pub fn get(self, filters: &Filters) -> u128 {
         let of = |bit: u32, value: u128| if filters.has(bit) { value } else { 0 };

@@ -42,23 +42,14 @@ const SECRET_WORDS: [&str; 5] = ["key", "secret", "signature", "token", "pass"];
 /// Secrets are hidden this far beyond a cut, in bytes, so that no part of one is left before it.
 const SECRET_BYTES_MAX: usize = 1_024;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Via {
-    Rest,
-    Socket,
-    Stream,
-    /// Not a request: what a fault rule has made of one.
-    Fault,
-}
-
-impl Via {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Via::Rest => "rest",
-            Via::Socket => "socket",
-            Via::Stream => "stream",
-            Via::Fault => "fault",
-        }
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Via {
+        Rest = "rest",
+        Socket = "socket",
+        Stream = "stream",
+        /// Not a request: what a fault rule has made of one.
+        Fault = "fault",
     }
 }
 

@@ -9,24 +9,16 @@ use marketdata::{
 use protocol::feed::{FeedChannelChanged, FeedReason};
 use protocol::{FeedState, Stamp};
 
-/// The state of the feed log.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum LogState {
-    /// There is none.
-    #[default]
-    Absent,
-    /// No process writes it.
-    Silent,
-    Live,
-}
-
-impl LogState {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            LogState::Absent => "absent",
-            LogState::Silent => "silent",
-            LogState::Live => "live",
-        }
+protocol::text_enum! {
+    /// The state of the feed log.
+    #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+    pub enum LogState {
+        /// There is none.
+        #[default]
+        Absent = "absent",
+        /// No process writes it.
+        Silent = "silent",
+        Live = "live",
     }
 }
 

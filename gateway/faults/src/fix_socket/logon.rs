@@ -60,6 +60,6 @@ impl Logon {
 
     /// Returns the `path` of the connection in a lane's record, such as `fix:standard/orderEntry`.
     pub(super) fn path(&self, port: FixPort) -> String {
-        format!("fix:{}/{}", if self.is_standard { "standard" } else { "binance" }, port.name())
+        format!("fix:{}/{}", if self.is_standard { "standard" } else { "binance" }, port.as_str())
     }
 }

@@ -38,21 +38,13 @@ pub struct Rule {
 /// Spot or futures.
 pub(crate) type Api = LimitScope;
 
-/// The transport of a request or an event.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Via {
-    Rest,
-    Socket,
-    Fix,
-}
-
-impl Via {
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            Via::Rest => "rest",
-            Via::Socket => "socket",
-            Via::Fix => "fix",
-        }
+protocol::text_enum! {
+    /// The transport of a request or an event.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub(crate) enum Via {
+        Rest = "rest",
+        Socket = "socket",
+        Fix = "fix",
     }
 }
 

@@ -48,7 +48,7 @@ impl Admin<'_> {
             json.text_field("status", instrument.definition.status.as_str());
             for value in Adjustable::ALL {
                 let text = decimal_text(value.get(&instrument.definition.filters));
-                json.text_field(value.name(), &text);
+                json.text_field(value.as_str(), &text);
             }
             json.flag_field("delisted", instrument.is_delisted);
             match instrument.delists_at {
@@ -126,12 +126,12 @@ fn redefinition(views: &Views, definition: InstrumentDefinition) -> Command {
 }
 
 fn adjust(filters: &mut Filters, requested: &BTreeMap<String, String>) -> Result<(), ApiError> {
-    let allowed = Adjustable::ALL.map(Adjustable::name).join(", ");
+    let allowed = Adjustable::ALL.map(Adjustable::as_str).join(", ");
     if requested.is_empty() {
         return Err(rejection(400, format!("body: no field; send any of {allowed}")));
     }
     for (name, text) in requested {
-        let value = Adjustable::ALL.into_iter().find(|it| it.name() == name).ok_or_else(|| {
+        let value = Adjustable::parse(name).ok_or_else(|| {
             rejection(400, format!("body: unknown field {name:?}; send any of {allowed}"))
         })?;
         value.set(filters, decimal(name, text)?.into());
@@ -142,7 +142,7 @@ fn adjust(filters: &mut Filters, requested: &BTreeMap<String, String>) -> Result
 /// Rejects filters that no order could pass. A maximum of 0 is no limit.
 fn check_bounds(filters: &Filters) -> Result<(), ApiError> {
     use Adjustable::*;
-    let named = |value: Adjustable| (value.name(), value.get(filters));
+    let named = |value: Adjustable| (value.as_str(), value.get(filters));
     let has_notional = filters.has(filter::NOTIONAL);
     let max_notional = if has_notional { filters.notional.max.0.unsigned_abs() } else { 0 };
     for (low, (name, max)) in [
@@ -153,7 +153,7 @@ fn check_bounds(filters: &Filters) -> Result<(), ApiError> {
         (MinNotional, ("maxNotional", max_notional)),
     ] {
         if max > 0 && low.get(filters) > max {
-            let (low, max) = (low.name(), decimal_text(max));
+            let (low, max) = (low.as_str(), decimal_text(max));
             let text = format!("{low} is above {name}, so no order could pass: send at most {max}");
             return Err(rejection(400, text));
         }

@@ -53,14 +53,16 @@ fn write_sites(json: &mut Json, host: &Host) {
     }
 }
 
-/// A node's role, as seen from this node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Role {
-    Leader,
-    Follower,
-    /// It joins and has no vote yet.
-    Learner,
-    Down,
+protocol::text_enum! {
+    /// A node's role, as seen from this node.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    enum Role {
+        Leader = "leader",
+        Follower = "follower",
+        /// It joins and has no vote yet.
+        Learner = "learner",
+        Down = "down",
+    }
 }
 
 impl Role {
@@ -71,15 +73,6 @@ impl Role {
             it if cluster.leader == Some(it.node) => Role::Leader,
             MemberState { has_vote: false, .. } => Role::Learner,
             _ => Role::Follower,
-        }
-    }
-
-    const fn as_str(self) -> &'static str {
-        match self {
-            Role::Leader => "leader",
-            Role::Follower => "follower",
-            Role::Learner => "learner",
-            Role::Down => "down",
         }
     }
 }

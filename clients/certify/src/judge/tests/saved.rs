@@ -125,7 +125,7 @@ impl SavedCase {
         };
         let mut write = |name: &str, Finding { outcome, evidence, entry }| {
             let entry = entry.map(|number| format!(" (entry {number})")).unwrap_or_default();
-            writeln!(out, "{name} {}: {evidence}{entry}", outcome.name()).unwrap();
+            writeln!(out, "{name} {}: {evidence}{entry}", outcome.as_str()).unwrap();
         };
         for (check, finding) in judge(case, &CHECKS.map(|(check, _)| check)) {
             write(&check.name(), finding);

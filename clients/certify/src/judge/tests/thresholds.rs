@@ -22,7 +22,7 @@ pub(super) fn boundary(
         let mut script = Script::new();
         build(&mut script, value);
         let finding = script.judge(check);
-        let found = format!("{}: {}", finding.outcome.name(), finding.evidence);
+        let found = format!("{}: {}", finding.outcome.as_str(), finding.evidence);
         assert!(found.contains(text), "with {value}: {found}");
     }
 }

@@ -18,35 +18,20 @@ use super::outcomes::{Outcome, Outcomes};
 use super::replay::{Fill, PrintedTrade, Replay};
 use protocol::{Price, Quantity};
 use std::collections::HashSet;
-use std::fmt;
 
 /// The maximum time between an equal fill and trade that only the order of log lines separates.
 const APART_MS_MAX: u64 = 1_000;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Cause {
-    LineOrder,
-    FromBefore,
-    BeforeCreate,
-    Repriced,
-    QuoteLimited,
-    Consequence,
-    Unexplained,
-}
-
-impl fmt::Display for Cause {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Cause::LineOrder => "made, but printed in another order",
-            Cause::FromBefore => "with an order that rested before the log begins",
-            Cause::BeforeCreate => "with an order whose create comes after its outcome",
-            Cause::Repriced => "with an order whose price the exchange had changed",
-            Cause::QuoteLimited => {
-                "with an order that traded less than its amount and was closed in the same moment"
-            }
-            Cause::Consequence => "with an order that one of the other causes had left different",
-            Cause::Unexplained => "unexplained",
-        })
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+    pub(super) enum Cause {
+        LineOrder = "made, but printed in another order",
+        FromBefore = "with an order that rested before the log begins",
+        BeforeCreate = "with an order whose create comes after its outcome",
+        Repriced = "with an order whose price the exchange had changed",
+        QuoteLimited = "with an order that traded less than its amount and was closed in the same moment",
+        Consequence = "with an order that one of the other causes had left different",
+        Unexplained = "unexplained",
     }
 }
 

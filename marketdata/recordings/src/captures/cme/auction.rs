@@ -47,27 +47,18 @@ pub(super) struct AuctionResult {
     pub(super) is_sound: bool,
 }
 
-/// The reason why an order was filled differently.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reason {
-    /// Its side in the auction did not follow from the fills.
-    SideUnknown,
-    /// It never rested, and its protection price is not recorded.
-    NeverRested,
-    /// It is at the auction price, and another order with the same side and price got the difference.
-    Priority,
-    /// None of these.
-    None,
-}
-
-impl fmt::Display for Reason {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        to.write_str(match self {
-            Reason::SideUnknown => "its side is not known",
-            Reason::NeverRested => "it never rested, and its own price is not recorded",
-            Reason::Priority => "at the auction's price, with another priority",
-            Reason::None => "no cause",
-        })
+protocol::text_enum! {
+    /// The reason why an order was filled differently.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub(super) enum Reason {
+        /// Its side in the auction did not follow from the fills.
+        SideUnknown = "its side is not known",
+        /// It never rested, and its protection price is not recorded.
+        NeverRested = "it never rested, and its own price is not recorded",
+        /// It is at the auction price, and another order with the same side and price got the difference.
+        Priority = "at the auction's price, with another priority",
+        /// None of these.
+        None = "no cause",
     }
 }
 

@@ -20,36 +20,19 @@
 
 use protocol::Price;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::fmt;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Cause {
-    SelfMatch,
-    Iceberg,
-    NextSlice,
-    ReportedLast,
-    Elsewhere,
-    NeverShown,
-    FromBefore,
-    Behind,
-    Unexplained,
-}
-
-impl fmt::Display for Cause {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Cause::SelfMatch => {
-                "an older order was taken out by the event instead of filled (self-match prevention)"
-            }
-            Cause::Iceberg => "an order was filled beyond what it showed (iceberg)",
-            Cause::NextSlice => "the fills of an order that shows slice after slice (iceberg) last",
-            Cause::ReportedLast => "the same fills, some orders' reported after the others'",
-            Cause::Elsewhere => "the fills are not the trade's quantity (implied or spread trade)",
-            Cause::NeverShown => "an order was filled that no row had shown",
-            Cause::FromBefore => "with an order whose arrival was not seen",
-            Cause::Behind => "printed behind a better price that stayed (implied or spread trade)",
-            Cause::Unexplained => "unexplained",
-        })
+protocol::text_enum! {
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+    pub(super) enum Cause {
+        SelfMatch = "an older order was taken out by the event instead of filled (self-match prevention)",
+        Iceberg = "an order was filled beyond what it showed (iceberg)",
+        NextSlice = "the fills of an order that shows slice after slice (iceberg) last",
+        ReportedLast = "the same fills, some orders' reported after the others'",
+        Elsewhere = "the fills are not the trade's quantity (implied or spread trade)",
+        NeverShown = "an order was filled that no row had shown",
+        FromBefore = "with an order whose arrival was not seen",
+        Behind = "printed behind a better price that stayed (implied or spread trade)",
+        Unexplained = "unexplained",
     }
 }
 
