@@ -7,9 +7,6 @@
 //!
 //! The length includes the SOFH. All numbers are little-endian.
 
-use serde_json::Value as Json;
-
-use crate::error::Error;
 use crate::schema::{FIX, SchemaId};
 use crate::write::Writer;
 
@@ -70,18 +67,4 @@ pub fn downgrade(out: &mut Vec<u8>, start: usize) {
     FIX.downgrade(out, start + SOFH_BYTES);
     let length = (out.len() - start) as u32;
     out[start..start + 4].copy_from_slice(&length.to_le_bytes());
-}
-
-/// Returns a frame whose fields are given by their names in the schema.
-pub fn encode(
-    template: u16,
-    fields: &Json,
-    seq_num: u32,
-    sending_time_us: i64,
-) -> Result<Vec<u8>, Error> {
-    let mut frame = Vec::new();
-    Writer(&mut frame).u32(0).u16(ENCODING_TYPE);
-    FIX.encode(template, fields, &mut frame)?;
-    finish(&mut frame, seq_num, sending_time_us);
-    Ok(frame)
 }

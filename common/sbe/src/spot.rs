@@ -6,10 +6,9 @@ use serde_json::{Value as Json, json};
 
 use crate::error::Error;
 use crate::json_rules::variant;
-use crate::schema::{SPOT, SchemaId};
+use crate::schema::SPOT;
 use crate::template::spot;
 use crate::value::Message;
-use crate::write::Writer;
 
 /// The media type of a REST response.
 pub const MEDIA_TYPE: &str = "application/sbe";
@@ -42,36 +41,6 @@ pub fn encode_event(
         fields.insert("subscriptionId".to_owned(), subscription.into());
     }
     SPOT.encode(found.map_or(spot::NON_REPRESENTABLE, |it| it.0), &event, out)
-}
-
-/// Appends a message of the WebSocket API: an event, an error response, or a response with a result for
-/// [`encode_result`] and `template`.
-pub fn encode_socket_message(
-    json: &Json,
-    template: u16,
-    is_deprecated: bool,
-    out: &mut Vec<u8>,
-) -> Result<(), Error> {
-    if let Some(event) = json.get("event") {
-        return encode_event(event.clone(), json["subscriptionId"].as_u64(), out);
-    }
-    let mut result = Vec::new();
-    match json.get("error") {
-        Some(error) => SPOT.encode(spot::ERROR, error, &mut result)?,
-        None => encode_result(template, &json["result"], &mut result)?,
-    }
-    let envelope = json!({
-        "sbeSchemaIdVersionDeprecated": is_deprecated,
-        "status": json["status"],
-        "rateLimits": json["rateLimits"],
-        "id": id_text(&json["id"]),
-        "result": {},
-    });
-    // The empty result is encoded as a length and a header, which the real result replaces.
-    SPOT.encode(spot::WEBSOCKET_RESPONSE, &envelope, out)?;
-    out.truncate(out.len() - 4 - SchemaId::HEADER_BYTES);
-    Writer(out).u32(result.len() as u32).0.extend_from_slice(&result);
-    Ok(())
 }
 
 /// A request id as SBE carries it: a number as its digits, and null as an empty text.

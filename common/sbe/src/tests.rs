@@ -1,13 +1,58 @@
 use serde_json::{Value as Json, json};
 
 use crate::frame::{self, FrameError};
+use crate::spot::{encode_event, encode_result, id_text};
 use crate::template::{fix, spot, streams};
 use crate::{Decimal, Error, FIX, FieldError, SPOT, STREAMS, Scale, SchemaId, Writer, tag_value};
 
 fn encoded(template: u16, json: &Json) -> Vec<u8> {
     let mut bytes = Vec::new();
-    crate::spot::encode_result(template, json, &mut bytes).unwrap();
+    encode_result(template, json, &mut bytes).unwrap();
     bytes
+}
+
+/// Returns a frame whose fields are given by their names in the schema.
+fn encode_frame(
+    template: u16,
+    fields: &Json,
+    seq_num: u32,
+    sending_time_us: i64,
+) -> Result<Vec<u8>, Error> {
+    let mut frame = Vec::new();
+    Writer(&mut frame).u32(0).u16(frame::ENCODING_TYPE);
+    FIX.encode(template, fields, &mut frame)?;
+    frame::finish(&mut frame, seq_num, sending_time_us);
+    Ok(frame)
+}
+
+/// Appends a message of the WebSocket API: an event, an error response, or a response with a result for
+/// [`encode_result`] and `template`.
+fn encode_socket_message(
+    json: &Json,
+    template: u16,
+    is_deprecated: bool,
+    out: &mut Vec<u8>,
+) -> Result<(), Error> {
+    if let Some(event) = json.get("event") {
+        return encode_event(event.clone(), json["subscriptionId"].as_u64(), out);
+    }
+    let mut result = Vec::new();
+    match json.get("error") {
+        Some(error) => SPOT.encode(spot::ERROR, error, &mut result)?,
+        None => encode_result(template, &json["result"], &mut result)?,
+    }
+    let envelope = json!({
+        "sbeSchemaIdVersionDeprecated": is_deprecated,
+        "status": json["status"],
+        "rateLimits": json["rateLimits"],
+        "id": id_text(&json["id"]),
+        "result": {},
+    });
+    // The empty result is encoded as a length and a header, which the real result replaces.
+    SPOT.encode(spot::WEBSOCKET_RESPONSE, &envelope, out)?;
+    out.truncate(out.len() - 4 - SchemaId::HEADER_BYTES);
+    Writer(out).u32(result.len() as u32).0.extend_from_slice(&result);
+    Ok(())
 }
 
 fn problem(error: Error) -> (&'static str, FieldError) {
@@ -80,7 +125,7 @@ fn socket_messages_keep_their_envelope() {
         json!({"subscriptionId": 3, "event": {"e": "eventStreamTerminated", "E": 5}}),
     ] {
         let mut bytes = Vec::new();
-        crate::spot::encode_socket_message(&json, spot::NEW_ORDER_ACK, false, &mut bytes).unwrap();
+        encode_socket_message(&json, spot::NEW_ORDER_ACK, false, &mut bytes).unwrap();
         assert_eq!(crate::spot::socket_json(&SPOT.decode(&bytes).unwrap()), json);
     }
 }
@@ -131,7 +176,7 @@ fn a_fix_frame_has_its_length_number_and_time() {
         "OrdType": "Limit", "Side": "Buy", "Price": "1.5", "PriceExponent": -2,
         "ClOrdID": "a", "Symbol": "AB",
     });
-    let mut bytes = frame::encode(fix::NEW_ORDER_SINGLE, &fields, 2, 77).unwrap();
+    let mut bytes = encode_frame(fix::NEW_ORDER_SINGLE, &fields, 2, 77).unwrap();
     assert_eq!(frame::next(&bytes, 1000), Ok(Some(bytes.len())));
     assert_eq!(frame::next(&bytes[..30], 1000), Ok(None));
     assert_eq!(frame::next(&bytes, 30), Err(FrameError::TooLong));
@@ -191,7 +236,7 @@ fn frames_become_tag_value_messages_and_back() {
             "35=8|34=2|52=19700101-00:00:00.000077|55=AB|60=19700101-00:00:00.000005|150=0|39=0|",
         ),
     ] {
-        let frame = frame::encode(template, &fields, 2, 77).unwrap();
+        let frame = encode_frame(template, &fields, 2, 77).unwrap();
         assert_eq!(shown(&frame), text);
         assert_eq!(tag_value::from_text(&tag_value::to_text(&frame).unwrap()), Ok(frame));
     }
@@ -203,7 +248,7 @@ fn the_logon_gives_later_messages_their_header() {
         "HeartBtInt": 30, "RecvWindow": 1_500, "SenderCompId": "ME", "TargetCompId": "SPOT",
         "RawData": "abc", "Username": "key",
     });
-    let logon = frame::encode(fix::LOGON, &logon, 1, 0).unwrap();
+    let logon = encode_frame(fix::LOGON, &logon, 1, 0).unwrap();
     assert_eq!(
         shown(&logon),
         "35=A|49=ME|56=SPOT|34=1|52=19700101-00:00:00.000000|25000=1.500|95=3|96=abc|553=key|108=30|\
@@ -216,7 +261,7 @@ fn the_logon_gives_later_messages_their_header() {
             "OrdType": "Market", "Side": "Buy", "ClOrdID": "a\u{1}44=1", "Symbol": "AB",
             "QtyExponent": exponent, "OrderQty": "1500",
         });
-        frame::encode(fix::NEW_ORDER_SINGLE, &order, 2, 0).unwrap()
+        encode_frame(fix::NEW_ORDER_SINGLE, &order, 2, 0).unwrap()
     };
     reader.read(&order(2)).unwrap();
     let text = |tag| reader.message().text(tag).unwrap().map(str::to_owned).unwrap_or_default();
@@ -236,7 +281,7 @@ fn a_downgraded_message_lacks_only_what_the_last_version_added() {
     });
     let response = |order: &Json| {
         let (json, mut bytes) = (json!({"id": "a", "status": 200, "result": order}), Vec::new());
-        crate::spot::encode_socket_message(&json, spot::NEW_ORDER_ACK, true, &mut bytes).unwrap();
+        encode_socket_message(&json, spot::NEW_ORDER_ACK, true, &mut bytes).unwrap();
         bytes
     };
     let expected = SPOT.decode(&response(&order)).unwrap().to_json();

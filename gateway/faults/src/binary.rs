@@ -128,9 +128,17 @@ mod tests {
         let limit = json!({
             "rateLimitType": "REQUEST_WEIGHT", "interval": "MINUTE", "intervalNum": 1, "limit": 9, "count": 2,
         });
-        let response = json!({ "id": id, "status": 200, "result": { "serverTime": 5_000 }, "rateLimits": [limit] });
+        let envelope = json!({
+            "sbeSchemaIdVersionDeprecated": false, "status": 200, "rateLimits": [limit], "id": id, "result": {},
+        });
         let mut bytes = Vec::new();
-        sbe::spot::encode_socket_message(&response, spot::SERVER_TIME, false, &mut bytes).unwrap();
+        sbe::SPOT.encode(spot::WEBSOCKET_RESPONSE, &envelope, &mut bytes).unwrap();
+        // The empty result is encoded as a length and a header, which the real result replaces.
+        bytes.truncate(bytes.len() - 4 - SchemaId::HEADER_BYTES);
+        let mut result = Vec::new();
+        sbe::spot::encode_result(spot::SERVER_TIME, &json!({ "serverTime": 5_000 }), &mut result)
+            .unwrap();
+        Writer(&mut bytes).u32(result.len() as u32).0.extend_from_slice(&result);
         bytes
     }
 

@@ -24,7 +24,7 @@ use store::segment::LogKind;
 use test_support::{TIMEOUT, pause};
 
 use crate::child::{simulate_if_child, start_child};
-use crate::support::{for_each_event, on_disk};
+use crate::support::{for_each_event, on_disk, parse_response};
 
 const CHILD_TEST: &str = "crash::simulate_until_killed";
 const RUNS: &str = "OUTCRY_CRASH_RUNS";
@@ -51,7 +51,7 @@ fn record(child: &mut Child, mut file: File) -> Receiver<ResponseLine> {
     thread::spawn(move || {
         let mut line = String::new();
         while lines.read_line(&mut line).is_ok_and(|length| length > 0) {
-            if let Some(response) = ResponseLine::parse(&line) {
+            if let Some(response) = parse_response(&line) {
                 file.write_all(line.as_bytes()).unwrap();
                 if sender.send(response).is_err() {
                     return;

@@ -14,7 +14,7 @@ use replication::{Durability, VirtualClock};
 use simulation::{Lockstep, ResponseLine};
 use store::SimDisk;
 
-use crate::support::{for_each_event, simulated, small};
+use crate::support::{for_each_event, parse_response, simulated, small};
 
 /// Cuts of one simulation before a new one is started.
 const CUTS_PER_SIMULATION: u64 = 10;
@@ -39,7 +39,7 @@ impl ResponseLog {
     fn last(&self) -> Option<ResponseLine> {
         let text = self.0.lock().unwrap();
         let text = std::str::from_utf8(&text).unwrap();
-        ResponseLine::parse(text.split_inclusive('\n').next_back()?)
+        parse_response(text.split_inclusive('\n').next_back()?)
     }
 }
 

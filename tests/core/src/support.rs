@@ -9,7 +9,7 @@ use node::{Node, NodeOptions, Threads, WaitStrategy};
 use protocol::{RecordView, Records, RollingHash};
 use random_market::Shape;
 use replication::Durability;
-use simulation::Simulation;
+use simulation::{ResponseLine, Simulation};
 use store::{Disk, Reader, Storage};
 
 /// Options for a node on a real disk, with all its files under `folder`.
@@ -96,4 +96,18 @@ pub fn for_each_event(
             callback(&view, before, hash.0);
         }
     }
+}
+
+/// Parses a complete line of a simulation's responses. Returns `None` for a truncated one.
+pub fn parse_response(line: &str) -> Option<ResponseLine> {
+    let mut words = line.strip_suffix('\n')?.split(' ');
+    let response = ResponseLine {
+        sequence: words.next()?.parse().ok()?,
+        events_hash: u64::from_str_radix(words.next()?, 16).ok()?,
+        slot: words.next()?.parse().ok()?,
+        incarnation: words.next()?.parse().ok()?,
+        number: words.next()?.parse().ok()?,
+        order: words.next()?.parse().ok()?,
+    };
+    words.next().is_none().then_some(response)
 }

@@ -24,19 +24,3 @@ impl fmt::Display for ResponseLine {
         write!(f, "{sequence} {events_hash:016x} {slot} {incarnation} {number} {order}")
     }
 }
-
-impl ResponseLine {
-    /// Parses a complete line. Returns `None` for a truncated one.
-    pub fn parse(line: &str) -> Option<ResponseLine> {
-        let mut words = line.strip_suffix('\n')?.split(' ');
-        let response = ResponseLine {
-            sequence: words.next()?.parse().ok()?,
-            events_hash: u64::from_str_radix(words.next()?, 16).ok()?,
-            slot: words.next()?.parse().ok()?,
-            incarnation: words.next()?.parse().ok()?,
-            number: words.next()?.parse().ok()?,
-            order: words.next()?.parse().ok()?,
-        };
-        words.next().is_none().then_some(response)
-    }
-}

@@ -3,7 +3,6 @@
 //! Every well-formed name is accepted, as on Binance; a stream that does not exist sends nothing. Responses
 //! and wrappers repeat the client's own text.
 
-use std::fmt;
 use std::sync::Arc;
 
 use marketdata::{Interval, ObiDepths, UpdateDetails};
@@ -43,15 +42,6 @@ impl Speed {
             None | Some("1000ms") => Some(Speed::Slow),
             Some("100ms") => Some(Speed::Fast),
             Some(_) => None,
-        }
-    }
-
-    const fn suffix(self) -> &'static str {
-        match self {
-            Speed::Fast => "@100ms",
-            Speed::Every500Ms => "@500ms",
-            Speed::AtOnce => "@0ms",
-            Speed::Slow | Speed::Every250Ms | Speed::Every3Seconds => "",
         }
     }
 }
@@ -158,16 +148,6 @@ impl TickerKind {
     }
 }
 
-impl fmt::Display for TickerKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            TickerKind::Mini => f.write_str("miniTicker"),
-            TickerKind::Full | TickerKind::Contract => f.write_str("ticker"),
-            TickerKind::Rolling(window) => write!(f, "ticker_{}", window.as_str()),
-        }
-    }
-}
-
 /// The content of a stream of one instrument. Messages with the same time are sent in the order of these
 /// variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -241,32 +221,6 @@ impl Topic {
     }
 }
 
-impl fmt::Display for Topic {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Topic::Trade => f.write_str("trade"),
-            Topic::AggregateTrade => f.write_str("aggTrade"),
-            Topic::BookTicker => f.write_str("bookTicker"),
-            Topic::Depth(speed) => write!(f, "depth{}", speed.suffix()),
-            Topic::PartialDepth(levels, speed) => {
-                write!(f, "depth{}{}", levels.count(), speed.suffix())
-            }
-            Topic::Kline(interval, Zone::Utc) => write!(f, "kline_{interval}"),
-            Topic::Kline(interval, Zone::Utc8) => write!(f, "kline_{interval}@+08:00"),
-            Topic::Ticker(kind) => write!(f, "{kind}"),
-            Topic::AveragePrice => f.write_str("avgPrice"),
-            Topic::ReferencePrice => f.write_str("referencePrice"),
-            Topic::Auction => f.write_str("auction"),
-            Topic::Orders => f.write_str("orders"),
-            Topic::Sbe(topic) => f.write_str(topic.as_str()),
-            Topic::ContinuousKline(interval) => write!(f, "continuousKline_{interval}"),
-            Topic::MarkPrice(Speed::Slow) => f.write_str("markPrice@1s"),
-            Topic::MarkPrice(_) => f.write_str("markPrice"),
-            Topic::Liquidation => f.write_str("forceOrder"),
-        }
-    }
-}
-
 /// The content of a stream of all instruments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum MarketTopic {
@@ -299,21 +253,6 @@ impl MarketTopic {
                 TickerKind::parse(kind).map(MarketTopic::Tickers)
             }
             _ => None,
-        }
-    }
-}
-
-impl fmt::Display for MarketTopic {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            MarketTopic::BookTickers => f.write_str("!bookTicker"),
-            MarketTopic::Latency => f.write_str("!latency"),
-            MarketTopic::Tickers(kind) => write!(f, "!{kind}@arr"),
-            MarketTopic::State => f.write_str("!state"),
-            MarketTopic::MarkPrices(Speed::Slow) => f.write_str("!markPrice@arr@1s"),
-            MarketTopic::MarkPrices(_) => f.write_str("!markPrice@arr"),
-            MarketTopic::Liquidations => f.write_str("!forceOrder@arr"),
-            MarketTopic::ContractInfo => f.write_str("!contractInfo"),
         }
     }
 }
@@ -357,27 +296,6 @@ impl VenueTopic {
     }
 }
 
-impl fmt::Display for VenueTopic {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            VenueTopic::Imbalance(depths, speed, details) => {
-                let named = depths
-                    .iter()
-                    .filter(|_| *depths != ObiDepths::default())
-                    .map(|it| it.to_string());
-                let speed = if *speed == Speed::AtOnce { speed.suffix() } else { "" };
-                write!(f, "obi{}", Vec::from_iter(named).join("_"))?;
-                if details.levels > 0 {
-                    write!(f, "@levels{}", details.levels)?;
-                }
-                write!(f, "{}{speed}", if details.has_trades { "@trades" } else { "" })
-            }
-            VenueTopic::Consolidated => f.write_str("consolidated"),
-            VenueTopic::Mirror => f.write_str("mirror"),
-        }
-    }
-}
-
 /// A stream that has messages.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Stream {
@@ -409,16 +327,6 @@ impl Stream {
     }
 }
 
-impl fmt::Display for Stream {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Stream::Of { symbol, topic } => write!(f, "{symbol}@{topic}"),
-            Stream::Market(topic) => write!(f, "{topic}"),
-            Stream::Venues { symbol, topic } => write!(f, "{symbol}@{topic}"),
-        }
-    }
-}
-
 /// A well-formed name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Name {
@@ -443,7 +351,7 @@ impl Name {
     /// Returns the stream that has this name on an SBE connection.
     pub fn sbe_stream(&self) -> Option<Stream> {
         let (symbol, topic) = self.text.split_once('@')?;
-        let topic = SbeTopic::ALL.into_iter().find(|it| it.as_str() == topic)?;
+        let topic = SbeTopic::parse(topic)?;
         Some(Stream::Of { symbol: symbol.into(), topic: Topic::Sbe(topic) })
     }
 }
@@ -464,72 +372,6 @@ mod tests {
     #[track_caller]
     fn parsed(text: &str) -> Option<Stream> {
         Name::parse(text).expect("a well-formed name").stream
-    }
-
-    #[test]
-    fn every_stream_is_printed_and_read_back() {
-        let speeds = [Speed::Fast, Speed::Slow];
-        let windows = [Window::Hour1, Window::Hours4, Window::Day1];
-        let mut kinds = vec![TickerKind::Mini, TickerKind::Full];
-        kinds.extend(windows.map(TickerKind::Rolling));
-        let mut topics =
-            vec![Topic::Trade, Topic::AggregateTrade, Topic::BookTicker, Topic::AveragePrice];
-        topics.extend([Topic::ReferencePrice, Topic::Auction, Topic::Orders]);
-        topics.extend(speeds.map(Topic::Depth));
-        for levels in [Levels::Five, Levels::Ten, Levels::Twenty] {
-            topics.extend(speeds.map(|speed| Topic::PartialDepth(levels, speed)));
-        }
-        for zone in [Zone::Utc, Zone::Utc8] {
-            topics.extend(Interval::ALL.map(|interval| Topic::Kline(interval, zone)));
-        }
-        topics.extend(kinds.iter().map(|kind| Topic::Ticker(*kind)));
-        let mut streams: Vec<Stream> = topics
-            .into_iter()
-            .map(|topic| Stream::Of { symbol: "btcusdt".into(), topic })
-            .collect();
-        streams.push(Stream::Market(MarketTopic::BookTickers));
-        streams.push(Stream::Market(MarketTopic::State));
-        streams.push(Stream::Market(MarketTopic::Latency));
-        streams.extend(kinds.iter().map(|kind| Stream::Market(MarketTopic::Tickers(*kind))));
-        streams.extend(
-            [
-                VenueTopic::Imbalance(ObiDepths::default(), Speed::Fast, UpdateDetails::default()),
-                VenueTopic::Imbalance(
-                    "1,2.5bps".parse().unwrap(),
-                    Speed::AtOnce,
-                    UpdateDetails { levels: 3, has_trades: true },
-                ),
-                VenueTopic::Consolidated,
-            ]
-            .map(|topic| Stream::Venues { symbol: "btcusdt".into(), topic }),
-        );
-        for stream in streams {
-            assert_eq!(parsed(&stream.to_string()).as_ref(), Some(&stream), "{stream}");
-        }
-    }
-
-    #[test]
-    fn the_venues_names_are_known() {
-        let check = |text: &str, canonical: &str| {
-            let stream = parsed(text).map(|stream| stream.to_string());
-            assert_eq!(stream.as_deref(), Some(canonical), "{text}");
-        };
-        for text in [
-            "btcusdt@aggTrade",
-            "btcusdt@depth@100ms",
-            "btcusdt@depth5@100ms",
-            "btcusdt@kline_1M",
-            "btcusdt@kline_1m@+08:00",
-            "!miniTicker@arr",
-            "!ticker_4h@arr",
-            "币安人生usdt@trade",
-        ] {
-            check(text, text);
-        }
-        check("btcusdt@depth@1000ms", "btcusdt@depth");
-        check("btcusdt@depth20@1000ms", "btcusdt@depth20");
-        check("!miniTicker@arr@1000ms", "!miniTicker@arr");
-        check("!ticker@arr@3000ms", "!ticker@arr");
     }
 
     #[test]

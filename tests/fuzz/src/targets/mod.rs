@@ -27,4 +27,5 @@ pub mod ring;
 pub mod sbe_message;
 pub mod socket_request;
 pub mod stream_control;
+mod stream_names;
 pub mod websocket;

@@ -3,6 +3,7 @@
 
 use binance_streams::{Control, Name, Request, parse_control};
 
+use super::stream_names::stream_name;
 use crate::feedback::{note, rule};
 use crate::target::Target;
 
@@ -100,7 +101,7 @@ fn name(text: &str) {
     assert!(!text.contains(['"', '\\', '/', ' ']), "{text:?}");
     let Some(stream) = &name.stream else { return };
     note(("stream", std::mem::discriminant(stream)));
-    let printed = stream.to_string();
+    let printed = stream_name(stream);
     let again = Name::parse(&printed).expect("what was printed");
     assert_eq!(again.stream.as_ref(), Some(stream), "{text:?} is printed as {printed:?}");
 }
