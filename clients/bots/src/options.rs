@@ -22,12 +22,6 @@ pub struct Rates {
     pub taker: u32,
 }
 
-impl Default for Rates {
-    fn default() -> Rates {
-        Rates { maker: 60, noise: 20, taker: 20 }
-    }
-}
-
 /// Returns the price around which the maker has to quote a symbol now. With `None` it keeps the last one.
 pub type FairPrices = Arc<dyn Fn(&str) -> Option<Price> + Send + Sync>;
 

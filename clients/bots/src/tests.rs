@@ -275,7 +275,7 @@ fn options(ws: &str) -> BotOptions {
         noise: credentials("noise"),
         taker: credentials("taker"),
         seed: 1,
-        rates: Rates::default(),
+        rates: Rates { maker: 60, noise: 20, taker: 20 },
         slowdown: Arc::default(),
         is_watched: crate::unwatched(),
         levels: LEVELS,

@@ -1,6 +1,6 @@
 //! Writing of fields and of complete messages.
 
-use protocol::{Amount, LevelQuantity, Price, Quantity, SCALE, Stamp};
+use protocol::{Amount, Price, Quantity, SCALE, Stamp};
 
 use crate::frame::{PREFIX, checksum};
 use crate::time::{self, Precision};
@@ -24,12 +24,6 @@ impl Decimal for Price {
 }
 
 impl Decimal for Quantity {
-    fn amount(self) -> Amount {
-        self.into()
-    }
-}
-
-impl Decimal for LevelQuantity {
     fn amount(self) -> Amount {
         self.into()
     }

@@ -146,7 +146,8 @@ impl<M: Memory> Producer<M> {
     }
 
     /// Where the next record goes; it grows by the bytes that records take.
-    pub fn head(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn head(&self) -> u64 {
         self.head
     }
 

@@ -47,17 +47,7 @@ pub struct BareBook {
 
 const INSTRUMENT: InstrumentId = InstrumentId(1);
 
-impl Default for BareBook {
-    fn default() -> BareBook {
-        BareBook::new()
-    }
-}
-
 impl BareBook {
-    pub fn new() -> BareBook {
-        BareBook::with_tick(Price::ZERO)
-    }
-
     /// Creates a book that is optimized for prices that are multiples of `tick`. Other prices work too.
     pub fn with_tick(tick: Price) -> BareBook {
         BareBook {

@@ -122,10 +122,6 @@ impl ApiError {
         ApiError::new(-1100, text).with_parameter(name)
     }
 
-    pub fn empty(name: &str) -> ApiError {
-        ApiError::new(-1105, format!("Parameter '{name}' was empty.")).with_parameter(name)
-    }
-
     pub fn not_required(name: &str) -> ApiError {
         ApiError::new(-1106, format!("Parameter '{name}' sent when not required."))
             .with_parameter(name)

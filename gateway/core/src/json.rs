@@ -189,14 +189,9 @@ impl Json {
         &self.out[..self.length()]
     }
 
-    #[inline]
-    pub fn unit(&self) -> TimeUnit {
-        self.unit
-    }
-
     /// Takes the text so far. The buffer is then empty and keeps its capacity.
-    #[inline]
-    pub fn take(&mut self) -> String {
+    #[cfg(test)]
+    pub(crate) fn take(&mut self) -> String {
         let text = String::from_utf8_lossy(self.bytes()).into_owned();
         self.at = 0;
         text

@@ -72,12 +72,9 @@ impl Trades {
     }
 
     /// How many trades are kept.
-    pub fn len(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn len(&self) -> usize {
         self.rows.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.rows.last.is_none()
     }
 
     /// The newest trades, oldest first.

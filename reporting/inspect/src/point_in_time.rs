@@ -1,6 +1,5 @@
 //! A point in a log, given as a command number or a time.
 
-use std::fmt;
 use std::str::FromStr;
 
 use anyhow::{Result, ensure};
@@ -83,15 +82,6 @@ impl PointInTime {
                 ensure!(command <= last, "the log ends with command {last}");
                 Ok(command)
             }
-        }
-    }
-}
-
-impl fmt::Display for PointInTime {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            PointInTime::Command(command) => write!(f, "command {command}"),
-            PointInTime::Time(time) => f.write_str(&utc(*time)),
         }
     }
 }

@@ -1,13 +1,12 @@
 //! A round-trip latency probe: it places and cancels an order in a loop, with one request in flight.
 
-use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use sdk::{Credentials, Message, Rejection, Socket, SocketError, is_timeout, symbol_json, unix_ms};
 
 use crate::flow::LoadSymbol;
-use crate::latency::{Latencies, Percentiles, PercentilesHeading};
+use crate::latency::{Latencies, Percentiles};
 use crate::session::{SETUP_TIMEOUT, cancel_all, log_on};
 use crate::usage::CpuTime;
 use sdk::scan::{self, response_head};
@@ -36,15 +35,6 @@ pub struct ProbeReport {
     pub place: Percentiles,
     pub cancel: Percentiles,
     pub cpu: CpuTime,
-}
-
-impl fmt::Display for ProbeReport {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<12}{}", "", PercentilesHeading)?;
-        writeln!(f, "{:<12}{}", "place", self.place)?;
-        writeln!(f, "{:<12}{}", "cancel", self.cancel)?;
-        write!(f, "cpu         {} ms", self.cpu.thread_ns / 1_000_000)
-    }
 }
 
 /// Runs all rounds, or until `stop`. The first rejection ends the run with an error.

@@ -147,7 +147,8 @@ impl CursorsReader {
 
     /// Returns how often the event log was truncated since boot, and the last common sequence of the latest
     /// truncation.
-    pub fn truncations(&self) -> (u64, u64) {
+    #[cfg(test)]
+    pub(crate) fn truncations(&self) -> (u64, u64) {
         let count = self.map.load(CUTS_OFFSET, Ordering::Acquire);
         (count, self.map.load(CUTS_OFFSET + 8, Ordering::Acquire))
     }

@@ -148,7 +148,8 @@ impl ReaderSlots {
     }
 
     /// The lowest position that a reader still needs; `None` without readers. Call `reap` first.
-    pub fn lowest_position(&self) -> Option<u64> {
+    #[cfg(test)]
+    pub(crate) fn lowest_position(&self) -> Option<u64> {
         self.list().iter().map(|facts| facts.position).min()
     }
 
@@ -195,7 +196,8 @@ pub struct ReaderSlot {
 }
 
 impl ReaderSlot {
-    pub fn number(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn number(&self) -> usize {
         self.slot
     }
 

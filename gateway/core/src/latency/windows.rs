@@ -92,7 +92,8 @@ pub struct Window {
 }
 
 impl Window {
-    pub fn total(&self) -> &Quantiles {
+    #[cfg(test)]
+    pub(crate) fn total(&self) -> &Quantiles {
         &self.stages[SERIES - 1]
     }
 }

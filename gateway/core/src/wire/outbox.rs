@@ -273,8 +273,8 @@ impl Outbox {
     }
 
     /// Like `push`, for a message that responds to no request. Under load it may be [held](super::hold).
-    #[inline]
-    pub fn push_event(&self, parts: &[&[u8]]) {
+    #[cfg(test)]
+    pub(crate) fn push_event(&self, parts: &[&[u8]]) {
         self.add(false, |queue| queue.push_text(parts));
     }
 

@@ -48,6 +48,7 @@ pub struct RecordOptions {
     pub total_bytes_max: u64,
 }
 
+#[cfg(test)]
 impl Default for RecordOptions {
     fn default() -> RecordOptions {
         RecordOptions { file_bytes_max: 256 << 20, total_bytes_max: 8 << 30 }

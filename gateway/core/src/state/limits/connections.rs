@@ -92,12 +92,6 @@ pub struct MessageLimiter {
     tally: Tally,
 }
 
-impl Default for MessageLimiter {
-    fn default() -> MessageLimiter {
-        MessageLimiter::new(MESSAGES_PER_SECOND_MAX)
-    }
-}
-
 impl MessageLimiter {
     /// 0 switches the limit off.
     pub fn new(messages_max: u32) -> MessageLimiter {

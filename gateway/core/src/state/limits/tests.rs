@@ -630,7 +630,7 @@ fn an_address_connects_so_often_in_five_minutes() {
 fn a_connection_speaks_so_often_in_a_second() {
     for seed in 0..20 {
         let mut random = Random::new(seed);
-        let mut pace = MessageLimiter::default();
+        let mut pace = MessageLimiter::new(MESSAGES_PER_SECOND_MAX);
         let mut messages: Vec<u64> = Vec::new();
         let mut now = at(0);
         for _ in 0..1_000 {
