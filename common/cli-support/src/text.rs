@@ -2,16 +2,8 @@
 
 use std::ffi::OsStr;
 
+pub use protocol::number::decimal;
 use protocol::text::write_escaped;
-
-/// A decimal number without trailing zeros.
-pub fn decimal(number: impl ToString) -> String {
-    let text = number.to_string();
-    match text.contains('.') {
-        true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),
-        false => text,
-    }
-}
 
 /// `1 order`, `2 orders`.
 pub fn count(number: usize, noun: &str) -> String {

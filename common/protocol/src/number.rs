@@ -2,6 +2,7 @@
 //!
 //! Decimal text is parsed exactly or rejected. Only [`notional`] rounds: down to 10^-8, as Binance does.
 
+use alloc::string::{String, ToString};
 use core::fmt;
 use rkyv::{Archive, Deserialize, Serialize};
 
@@ -63,6 +64,12 @@ pub fn parse_decimal(text: &str) -> Result<u128, DecimalError> {
         true => Ok(units),
         false => Err(DecimalError::TooPrecise),
     }
+}
+
+/// The text of a decimal number, without trailing zeros.
+pub fn decimal(number: impl ToString) -> String {
+    let text = number.to_string();
+    if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.').into() } else { text }
 }
 
 /// At most 20 digits, so that the value times 10^8 stays below 2^94.

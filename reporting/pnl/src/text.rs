@@ -30,7 +30,7 @@ pub fn rounded(Amount(units): Amount, decimals: u32) -> String {
 
 /// A number with all its digits, and without trailing zeros.
 pub fn exact(amount: Amount) -> String {
-    rounded(amount, 8).trim_end_matches('0').trim_end_matches('.').to_owned()
+    protocol::number::decimal(rounded(amount, 8))
 }
 
 /// `1.23 %`, or a dash.

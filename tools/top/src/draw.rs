@@ -3,6 +3,7 @@
 
 use std::time::Instant;
 
+use protocol::number::decimal;
 use protocol::text::grouped;
 use protocol::{Amount, Price};
 use ratatui::buffer::Buffer;
@@ -319,14 +320,6 @@ fn table<const N: usize>(
 
 fn word<'v>(value: &'v Value, name: &str) -> &'v str {
     value[name].as_str().unwrap_or("")
-}
-
-/// Strips the trailing zeros of a decimal.
-fn decimal(text: &str) -> String {
-    match text.contains('.') {
-        true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),
-        false => text.to_owned(),
-    }
 }
 
 /// Returns the spread, or an empty string if one side is empty.

@@ -233,9 +233,7 @@ impl Comparison {
             cells.push(self.runs.seed(run).to_string());
             cells.push(result.0["status"].as_str().unwrap_or_default().to_owned());
             cells.push(result.texts("warnings").count().to_string());
-            let plain = |figure: Amount| {
-                figure.to_string().trim_end_matches('0').trim_end_matches('.').to_owned()
-            };
+            let plain = |figure: Amount| protocol::number::decimal(figure);
             cells.extend(
                 CSV_FIGURES.map(|(_, path)| result.figure(path).map(plain).unwrap_or_default()),
             );

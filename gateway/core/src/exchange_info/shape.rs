@@ -77,8 +77,7 @@ impl Kind {
 /// A decimal without trailing zeros.
 pub fn decimal_text(units: u128) -> String {
     let scale = u128::from(SCALE);
-    let text = format!("{}.{:08}", units / scale, units % scale);
-    text.trim_end_matches('0').trim_end_matches('.').to_string()
+    protocol::number::decimal(format!("{}.{:08}", units / scale, units % scale))
 }
 
 /// A number of one filter.

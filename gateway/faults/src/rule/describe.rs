@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use protocol::number::decimal;
+
 use super::types::{
     Action, Api, CHANCE_UNITS, Cut, Delay, Executed, Failure, NamedError, Rule, Selection, Via,
 };
@@ -35,11 +37,8 @@ impl Rule {
             Selection::From(nth) => line += &format!(", from match {nth}"),
             Selection::Every(every) => line += &format!(", one match in {every}"),
             Selection::Chance(chance) => {
-                let decimal = format!("{}.{:08}", chance / CHANCE_UNITS, chance % CHANCE_UNITS);
-                line += &format!(
-                    ", with chance {}",
-                    decimal.trim_end_matches('0').trim_end_matches('.')
-                );
+                let text = format!("{}.{:08}", chance / CHANCE_UNITS, chance % CHANCE_UNITS);
+                line += &format!(", with chance {}", decimal(text));
             }
         }
         line.extend(

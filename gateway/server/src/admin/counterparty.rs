@@ -289,5 +289,5 @@ pub(super) fn reaches(side: Side, limit: Price, price: Price) -> bool {
 
 /// A price or a quantity without trailing zeros.
 pub(super) fn short(units: u64) -> String {
-    Price(units).to_string().trim_end_matches('0').trim_end_matches('.').to_owned()
+    protocol::number::decimal(Price(units))
 }

@@ -2,12 +2,12 @@
 //! icebergs. It is a fold over events.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Display;
 
 use engine::Engine;
 use marketdata::{History, Instrument, Market};
 use protocol::command::{AccountName, RiskLimits, VenueLimits};
 use protocol::futures::ContractDefinition;
+pub(super) use protocol::number::decimal as short;
 use protocol::{
     AccountId, Amount, AssetId, Event, InstrumentDefinition, InstrumentId, OrderId, Price,
     Quantity, Side, Stamp,
@@ -246,12 +246,6 @@ impl VenueFacts {
     pub(super) fn money(&self, amount: Amount, asset: AssetId) -> String {
         format!("{} {}", short(amount), self.asset(asset))
     }
-}
-
-/// A number without trailing zeros.
-pub(super) fn short(number: impl Display) -> String {
-    let text = number.to_string();
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
 /// `long 10`, `short 10` or `no position`.

@@ -6,6 +6,7 @@ use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
 use marketdata::Market;
+use protocol::number::decimal;
 use protocol::{Amount, SCALE};
 
 use binance_api::endpoint::Call;
@@ -29,14 +30,14 @@ pub(super) fn user_assets(views: &Views, call: &Call<'_>) -> Result<String, ApiE
             let valued = if needs_value { total } else { Amount(0) };
             json.object(|json| {
                 json.text_field("asset", name.as_str());
-                json.text_field("free", &text(balance.free));
-                json.text_field("locked", &text(balance.locked));
+                json.text_field("free", &decimal(balance.free));
+                json.text_field("locked", &decimal(balance.locked));
                 for never in ["freeze", "withdrawing", "ipoable"] {
                     json.text_field(never, "0");
                 }
                 json.text_field(
                     "btcValuation",
-                    &text(value(&views.market, valued, name.as_str(), BITCOIN)),
+                    &decimal(value(&views.market, valued, name.as_str(), BITCOIN)),
                 );
             });
         }
@@ -52,12 +53,13 @@ pub(super) fn wallet_balances(views: &Views, call: &Call<'_>) -> Result<String, 
         let balance = balances.get(&asset).copied().unwrap_or_default();
         value(&views.market, balance.free + balance.locked, name, quote)
     };
-    let spot = views.market.assets().map(|(asset, name)| value_of(asset, name.as_str())).sum();
-    let futures = views.market.wallets().map(|(asset, name)| value_of(asset, name)).sum();
+    let spot =
+        views.market.assets().map(|(asset, name)| value_of(asset, name.as_str())).sum::<Amount>();
+    let futures = views.market.wallets().map(|(asset, name)| value_of(asset, name)).sum::<Amount>();
     let wallets = [("Spot", spot), ("USDⓈ-M Futures", futures)];
     Ok(Json::objects(call.unit, wallets, |json, (name, total)| {
         json.flag_field("activate", true);
-        json.text_field("balance", &text(total));
+        json.text_field("balance", &decimal(total));
         json.text_field("walletName", name);
     }))
 }
@@ -81,9 +83,4 @@ fn converted(market: &Market, amount: Amount, from: &str, to: &str) -> Option<Am
         None => amount.0.checked_mul(SCALE.into())?.checked_div(price_of(to, from)?)?,
     };
     Some(Amount(units))
-}
-
-/// Without trailing zeros.
-fn text(amount: Amount) -> String {
-    amount.to_string().trim_end_matches('0').trim_end_matches('.').to_owned()
 }
