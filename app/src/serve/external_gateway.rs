@@ -15,6 +15,7 @@ use node::StageTimes;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use node_link::NodeLink;
+use replication::Durability;
 use store::runtime::StatusWord;
 use tracing::{info, warn};
 
@@ -24,7 +25,6 @@ use super::read_models::{self, ReadModels};
 use super::ready_file::{remove_ready_file, write_ready_file};
 use super::run_state::RunState;
 use super::start::Startup;
-use super::supervisor::DURABILITIES;
 use super::{host, modes};
 use crate::arguments;
 use crate::logging::banner;
@@ -93,7 +93,7 @@ fn serve(
 ) -> Result<()> {
     modes::check_attachment(bus)?;
     let producer = Arc::new(ExternalProducer::take(bus, slot)?);
-    let durability = DURABILITIES.get(bus.control.read(StatusWord::Durability) as usize);
+    let durability = Durability::ALL.get(bus.control.read(StatusWord::Durability) as usize);
     start.config.local.durability = *durability.context("the node is of another version")?;
     start.load_demo_admin_token()?;
     let sealer =

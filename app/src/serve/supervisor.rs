@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use bus::{Bus, CancelOnDisconnect, ExternalProducer};
-use config::Durability;
 use node::NodeHandle;
 use status::SiteRole;
 use store::runtime::{ControlBlock, StatusWord, Watch};
@@ -14,10 +13,6 @@ use tracing::{info, warn};
 
 use super::modes::MarketKind;
 use super::start::Startup;
-
-/// In the order in which the control block numbers them.
-pub(super) const DURABILITIES: [Durability; 3] =
-    [Durability::Memory, Durability::Async, Durability::Sync];
 
 /// The interval between checks of the files. The orders of a dead producer may stay open this long.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
@@ -39,8 +34,7 @@ pub(super) struct Supervisor {
 impl Supervisor {
     pub(super) fn open(start: &Startup<'_>, runtime: &Path, watch: Watch) -> Result<Supervisor> {
         let (control, local) = (ControlBlock::open(runtime)?, &start.config.local);
-        let durability = DURABILITIES.iter().position(|it| *it == local.durability);
-        control.put(StatusWord::Durability, durability.unwrap_or_default() as u64);
+        control.put(StatusWord::Durability, local.durability as u64);
         control.put(StatusWord::Disk, 0);
         control.put(StatusWord::Market, MarketKind::of(start) as u64);
         control.put(StatusWord::History, local.report.is_enabled.into());

@@ -12,7 +12,7 @@ use crate::order_manager::stops::Stops;
 use crate::order_manager::trailing::TrailingStops;
 use alloc::format;
 use alloc::vec::Vec;
-use protocol::command::{ClientOrderId, OrderRequest};
+use protocol::command::ClientOrderId;
 use protocol::futures::*;
 use protocol::*;
 
@@ -50,22 +50,6 @@ impl Market {
         is_reached
             && Amount(last.0.abs_diff(mark.0).into())
                 <= scaled(Amount(mark.0.into()), TRIGGER_PROTECT)
-    }
-}
-
-/// The order that an algo order places, with this quantity.
-fn order_of(algo: &AlgoRequest, quantity: Quantity) -> OrderRequest {
-    OrderRequest {
-        account: algo.account,
-        instrument: algo.instrument,
-        side: algo.side,
-        kind: algo.order_kind(),
-        time_in_force: algo.time_in_force,
-        stp_mode: algo.stp_mode,
-        price: algo.price,
-        quantity,
-        client_order_id: algo.client_algo_id,
-        ..OrderRequest::EMPTY
     }
 }
 
@@ -108,7 +92,7 @@ impl Engine {
             && (new.kind.is_limit() || !new.is_post_only)
             && (trails || new.callback_rate == 0);
         require(combines, RejectReason::UnsupportedCombination)?;
-        let mut order = order_of(new, if new.closes_position { Quantity(1) } else { new.quantity });
+        let mut order = new.order(if new.closes_position { Quantity(1) } else { new.quantity });
         if options.price_match != PriceMatch::None && new.kind.is_limit() && new.price.is_zero() {
             order.price = trigger;
         }
@@ -342,10 +326,8 @@ impl Engine {
         let AlgoRequest { account, instrument, position_side, closes_position, .. } = fired;
         let holding = self.futures.holding(holding);
         let size = reducible(holding, position_side, fired.side).min(Quantity::MAX.into());
-        let mut request = order_of(
-            &fired,
-            if closes_position { Quantity(size.0 as u64) } else { fired.quantity },
-        );
+        let mut request =
+            fired.order(if closes_position { Quantity(size.0 as u64) } else { fired.quantity });
         if self.orders.find_by_client_id(holding.owner, &request.client_order_id).is_some() {
             request.client_order_id =
                 ClientOrderId::new(&format!("algo-{algo}")).expect("20 digits fit");

@@ -9,7 +9,7 @@ use crate::order_manager::table::NONE;
 use protocol::event::{BookChanged, Trade};
 use protocol::*;
 
-/// The operations that a book supports.
+/// The operations that a book supports. Workload files store the index of the variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OperationKind {
     /// A limit order whose unfilled quantity rests in the book.

@@ -152,6 +152,16 @@ pub enum Change {
     FundingRate { rate: Option<i64>, time: Stamp },
 }
 
+impl Change {
+    /// The price of a trade or of a waypoint.
+    pub fn price(&self) -> Option<Price> {
+        match *self {
+            Change::Trade { price, .. } | Change::Waypoint { price } => Some(price),
+            _ => None,
+        }
+    }
+}
+
 /// A single mark price of a venue is valid for this long.
 pub const MARK_VALID_NS: u64 = 60 * SECOND_NS;
 

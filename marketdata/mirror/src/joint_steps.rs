@@ -32,13 +32,6 @@ pub(crate) struct Step<'a> {
     price: Price,
 }
 
-fn price_of(change: &Change) -> Option<Price> {
-    match *change {
-        Change::Trade { price, .. } | Change::Waypoint { price } => Some(price),
-        _ => None,
-    }
-}
-
 /// Whether the price moves without jumps in this update.
 pub(crate) fn is_step(update: &MarketUpdate) -> bool {
     matches!(update.changes.first(), Some(Change::Waypoint { .. }))
@@ -47,8 +40,8 @@ pub(crate) fn is_step(update: &MarketUpdate) -> bool {
 impl<'a> Step<'a> {
     pub(crate) fn new(update: &'a MarketUpdate, tick: Price) -> Step<'a> {
         let mut points = Vec::<Point<'a>>::new();
-        for changes in update.changes.chunk_by(|_, next| price_of(next).is_none()) {
-            let price = price_of(&changes[0]).expect("a step begins with a waypoint");
+        for changes in update.changes.chunk_by(|_, next| next.price().is_none()) {
+            let price = changes[0].price().expect("a step begins with a waypoint");
             let after =
                 |last: &Point<'_>| last.position.saturating_add(last.price.0.abs_diff(price.0));
             points.push(Point { price, position: points.last().map_or(0, after), changes });

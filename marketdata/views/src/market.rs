@@ -647,6 +647,6 @@ impl Instrument {
 }
 
 /// Returns the index of an id that counts from 1.
-fn index_of(id: u32) -> Option<usize> {
+pub(crate) fn index_of(id: u32) -> Option<usize> {
     Some(id.checked_sub(1)? as usize)
 }

@@ -9,6 +9,8 @@ mod saved;
 
 use protocol::{Event, InstrumentId, Sequence};
 
+use crate::market::index_of;
+
 pub use book::{Book, BookCopy, RestoredOrder};
 use change::{ChangeList, IdSource};
 pub use change::{DisplayedOrder, FIRST_NEW_ID, OrderChange, PublicTrade};
@@ -41,7 +43,8 @@ impl OrderBooks {
             book.begin_restore(sequence, collecting.contains(&instrument));
         }
         for order in orders {
-            if let Some(book) = index_of(order.instrument).and_then(|at| books.books.get_mut(at)) {
+            if let Some(book) = index_of(order.instrument.0).and_then(|at| books.books.get_mut(at))
+            {
                 book.restore(&order);
             }
         }
@@ -60,7 +63,7 @@ impl OrderBooks {
             return self.ids.begin_command(began.sequence);
         }
         let Some(instrument) = book::instrument_of(event) else { return };
-        let Some(at) = index_of(instrument) else { return };
+        let Some(at) = index_of(instrument.0) else { return };
         if at == self.books.len() && matches!(event, Event::InstrumentDefined(_)) {
             self.books.push(Book::default());
         }
@@ -86,7 +89,7 @@ impl OrderBooks {
     }
 
     pub fn book(&self, instrument: InstrumentId) -> Option<&Book> {
-        self.books.get(index_of(instrument)?)
+        self.books.get(index_of(instrument.0)?)
     }
 
     /// Gives every resting order its order id again. Call it between two commands. Afterwards the ids depend
@@ -96,9 +99,4 @@ impl OrderBooks {
         self.ids.begin_command(next_command);
         self.books.iter_mut().for_each(|book| book.reset_ids(&mut self.ids));
     }
-}
-
-#[inline]
-fn index_of(instrument: InstrumentId) -> Option<usize> {
-    usize::try_from(instrument.0.checked_sub(1)?).ok()
 }

@@ -10,7 +10,7 @@ use store::writer::Syncer;
 use store::{ClusterFacts, Durable, DurableFacts, Error};
 
 protocol::text_enum! {
-    /// What a commit waits for.
+    /// What a commit waits for. The control block stores the index of the variant.
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
     pub enum Durability {
         /// Nothing: the log survives the process, not the machine.

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
+use engine::Engine;
 use engine::lookahead::Lookahead;
-use engine::{Engine, OperationKind};
 use protocol::command::*;
 use protocol::{
     AccountId, Amount, CancelRestrictions, Command, Envelope, FeeScope, InstrumentDefinition,
@@ -113,12 +113,7 @@ impl Translator {
     pub fn book_operation(&mut self, operation: &Operation) -> Result<engine::Operation, String> {
         self.order_of(operation)?;
         Ok(engine::Operation {
-            kind: match operation.kind {
-                Kind::Limit => OperationKind::Limit,
-                Kind::ImmediateOrCancel => OperationKind::ImmediateOrCancel,
-                Kind::Cancel => OperationKind::Cancel,
-                Kind::Replace => OperationKind::Replace,
-            },
+            kind: operation.kind,
             side: side_of(operation),
             id: operation.id,
             price: price_of(operation),

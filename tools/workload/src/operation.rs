@@ -1,17 +1,9 @@
 //! The operations of a workload, and the outcome of replaying them.
 
+pub use engine::OperationKind as Kind;
+
 /// Bytes of a file's header and of each operation in it.
 pub(super) const RECORD_LENGTH: usize = 32;
-
-/// The kind of an operation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[repr(u8)]
-pub enum Kind {
-    Limit,
-    ImmediateOrCancel,
-    Cancel,
-    Replace,
-}
 
 pub const BUY: u8 = 0;
 pub const SELL: u8 = 1;

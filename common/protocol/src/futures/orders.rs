@@ -1,6 +1,7 @@
 //! The parts of orders and algo orders on contracts.
 
 use super::enums::PriceMatch;
+use crate::command::OrderRequest;
 use crate::futures::enums::{AlgoKind, OrderSource, PositionSide, WorkingType};
 use crate::ids::{AccountId, AlgoId, InstrumentId};
 use crate::number::{Price, Quantity};
@@ -91,6 +92,22 @@ part! {
 }
 
 impl AlgoRequest {
+    /// The order that it places, with this quantity.
+    pub fn order(&self, quantity: Quantity) -> OrderRequest {
+        OrderRequest {
+            account: self.account,
+            instrument: self.instrument,
+            side: self.side,
+            kind: self.order_kind(),
+            time_in_force: self.time_in_force,
+            stp_mode: self.stp_mode,
+            price: self.price,
+            quantity,
+            client_order_id: self.client_algo_id,
+            ..OrderRequest::EMPTY
+        }
+    }
+
     /// The kind of the order that it places.
     pub const fn order_kind(&self) -> OrderKind {
         match (self.kind.is_limit(), self.is_post_only) {

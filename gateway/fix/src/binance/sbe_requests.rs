@@ -171,9 +171,12 @@ fn cancel(
     })
 }
 
-/// Converts a field that may be null. Returns `None` if its value is not usual.
+/// Converts a field that may be null or absent. Returns `None` if its value is not usual.
 #[inline]
-fn optional<T>(value: Option<u64>, convert: impl Fn(u64) -> Option<T>) -> Option<Field<T>> {
+pub(super) fn optional<V, T>(
+    value: Option<V>,
+    convert: impl Fn(V) -> Option<T>,
+) -> Option<Field<T>> {
     match value {
         Some(value) => convert(value).map(valid),
         None => Some(None),

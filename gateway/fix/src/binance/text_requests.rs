@@ -2,16 +2,14 @@
 //!
 //! Any other request is translated to the parameters of REST, and so is one that is rejected.
 
-use binance_spot::order_fields::{
-    CancelFields, Field, NewOrderFields, TypedFields, parse_amount, valid,
-};
+use binance_spot::order_fields::{CancelFields, NewOrderFields, TypedFields, parse_amount, valid};
 use fix::{parse_number, tag};
 use fix_sessions::time_in_force;
 use protocol::{OrderKind, Price, Quantity, Side, StpMode, TimeInForce};
 
 use super::new_order::stp_mode;
 use super::requests::RequestKind;
-use super::sbe_requests::{id, with_code};
+use super::sbe_requests::{id, optional, with_code};
 
 /// Returns the symbol and the fields, or `None` unless the body is that of a usual request, and well-formed.
 #[inline]
@@ -92,15 +90,6 @@ fn cancel<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
         client_order_id: valid(id(name?)?),
     };
     Some((str::from_utf8(symbol?).ok()?, TypedFields::Cancel(fields)))
-}
-
-/// Converts a field that may be absent. Returns `None` if its value is not usual.
-#[inline]
-fn optional<T>(value: Option<&[u8]>, convert: impl Fn(&[u8]) -> Option<T>) -> Option<Field<T>> {
-    match value {
-        Some(value) => convert(value).map(valid),
-        None => Some(None),
-    }
 }
 
 fn amount(text: &[u8]) -> Option<u64> {

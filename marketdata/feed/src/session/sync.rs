@@ -336,14 +336,7 @@ impl SyncContext<'_> {
         parsed: &ParsedMessage,
         sink: &mut S,
     ) {
-        sink.change(FeedEvent::FeedBookReset(FeedBookReset { source: source.id }));
-        source.published_depth = None;
-        for side in [Side::Buy, Side::Sell] {
-            for (price, quantity) in source.book.levels(side) {
-                let level = FeedLevelChanged { source: source.id, side, price, quantity };
-                sink.change(FeedEvent::FeedLevelChanged(level));
-            }
-        }
+        publish_levels(source, sink);
         self.commit(source, depth, parsed, sink);
     }
 
@@ -466,14 +459,7 @@ impl SyncContext<'_> {
     /// Publishes the full book again, as of the last committed message.
     fn republish_book<S: Sink>(&mut self, source: &mut Source, sink: &mut S) {
         let Some(committed) = source.committed else { return };
-        sink.change(FeedEvent::FeedBookReset(FeedBookReset { source: source.id }));
-        source.published_depth = None;
-        for side in [Side::Buy, Side::Sell] {
-            for (price, quantity) in source.book.levels(side) {
-                let level = FeedLevelChanged { source: source.id, side, price, quantity };
-                sink.change(FeedEvent::FeedLevelChanged(level));
-            }
-        }
+        publish_levels(source, sink);
         sink.change(FeedEvent::FeedBookCommitted(committed));
     }
 
@@ -584,6 +570,18 @@ pub(super) fn needed(count: Result<u128, ScaleError>) -> Result<u8, ScaleError> 
         Ok(_) => Ok(0),
         Err(ScaleError::Wider(places)) => Ok(places),
         Err(error) => Err(error),
+    }
+}
+
+/// Publishes a reset and all levels of the book.
+fn publish_levels(source: &mut Source, sink: &mut impl Sink) {
+    sink.change(FeedEvent::FeedBookReset(FeedBookReset { source: source.id }));
+    source.published_depth = None;
+    for side in [Side::Buy, Side::Sell] {
+        for (price, quantity) in source.book.levels(side) {
+            let level = FeedLevelChanged { source: source.id, side, price, quantity };
+            sink.change(FeedEvent::FeedLevelChanged(level));
+        }
     }
 }
 

@@ -16,18 +16,11 @@ const STEPS_MAX: usize = 128;
 /// The factors with which the high and the low become the greatest value.
 const DIRECTIONS: [i128; 2] = [1, -1];
 
-pub(super) fn price(change: &Change) -> Option<Price> {
-    match *change {
-        Change::Trade { price, .. } | Change::Waypoint { price } => Some(price),
-        _ => None,
-    }
-}
-
 /// The prices of an update that are certain to be played: its trades, or else its last waypoint.
 fn played_prices(update: &MarketUpdate) -> impl Iterator<Item = i128> + Clone {
     let trades = update.changes.iter().filter(|it| matches!(it, Change::Trade { .. }));
-    let last = update.changes.iter().rev().find_map(price);
-    trades.filter_map(price).chain(last).map(|it| it.0.into())
+    let last = update.changes.iter().rev().find_map(Change::price);
+    trades.filter_map(Change::price).chain(last).map(|it| it.0.into())
 }
 
 /// Adds a mark after each trade and waypoint.
@@ -39,7 +32,7 @@ pub(super) fn add_marks(
     let mut changes = Vec::with_capacity(2 * update.changes.len());
     for change in update.changes.drain(..) {
         let mark =
-            price(&change).map(|it| Change::Mark { mark: mark_at(it), index: Price::ZERO, until });
+            change.price().map(|it| Change::Mark { mark: mark_at(it), index: Price::ZERO, until });
         changes.push(change);
         changes.extend(mark);
     }

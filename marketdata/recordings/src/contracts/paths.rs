@@ -8,7 +8,7 @@ use feed::update::{Candle, Change, Detail, Listing, MarketUpdate};
 use protocol::{MILLISECOND_NS, Price, SECOND_NS, Side, Stamp};
 
 use super::extremes::RecentLags;
-use super::marks::{add_marks, follow_prices, price};
+use super::marks::{add_marks, follow_prices};
 use crate::book::{Book, ENTRIES_MAX};
 use crate::part::UpdateIterator;
 use crate::path::{STEPS, random_for, reaches};
@@ -83,7 +83,7 @@ impl MarkPaths {
     /// Without trades, the marks follow the middle of the book.
     fn add_middle(&mut self, update: &mut MarketUpdate) {
         let untraded = &mut self.untraded[update.listing];
-        untraded.take_if(|_| update.changes.iter().any(|it| price(it).is_some()));
+        untraded.take_if(|_| update.changes.iter().any(|change| change.price().is_some()));
         if let Some(book) =
             untraded.as_mut().filter(|_| !update.is_of_contract() && !update.is_gap())
         {
@@ -102,7 +102,7 @@ impl MarkPaths {
         let is_inside = |it: &&mut MarketUpdate| {
             it.listing == listing
                 && it.time <= candle.until
-                && it.changes.iter().any(|it| price(it).is_some())
+                && it.changes.iter().any(|change| change.price().is_some())
         };
         let mut inside = Vec::from_iter(self.ahead.iter_mut().filter(is_inside));
         // Real marks do not fit the generated path inside a longer traded candle.

@@ -36,21 +36,7 @@ impl RequestedOrder {
 
     /// The order that an algo order would place, with its trigger price as the stop price.
     pub(super) fn of_algo(algo: &AlgoRequest) -> RequestedOrder {
-        let request = OrderRequest {
-            account: algo.account,
-            instrument: algo.instrument,
-            side: algo.side,
-            kind: algo.order_kind(),
-            time_in_force: algo.time_in_force,
-            stp_mode: algo.stp_mode,
-            quantity_unit: QuantityUnit::Base,
-            quantity: algo.quantity,
-            price: algo.price,
-            stop_price: algo.trigger_price,
-            client_order_id: algo.client_algo_id,
-            strategy_id: 0,
-            strategy_type: 0,
-        };
+        let request = OrderRequest { stop_price: algo.trigger_price, ..algo.order(algo.quantity) };
         RequestedOrder::on_contract(request, algo.position_side, algo.only_reduces())
     }
 }

@@ -77,7 +77,9 @@ impl<'a> SymbolSelection<'a> {
         let selection = named_by(market, params)?;
         let selection = selection.ok_or_else(|| ApiError::either("symbol", "symbols"))?;
         match &selection {
-            SymbolSelection::Many(list) if list.len() > max => Err(too_many(max, list.len())),
+            SymbolSelection::Many(list) if list.len() > max => {
+                Err(ApiError::too_many(max, list.len()))
+            }
             _ => selection.with_status(status),
         }
     }
@@ -142,11 +144,6 @@ fn all_named<'a>(market: &'a Market, symbols: &[String]) -> Result<Vec<&'a Instr
         list.push(instrument);
     }
     Ok(list)
-}
-
-fn too_many(max: usize, sent: usize) -> ApiError {
-    let text = format!("Too many parameters; expected '{max}' and received '{sent}'.");
-    ApiError::new(-1101, text)
 }
 
 /// Checks that the instrument has the requested status.

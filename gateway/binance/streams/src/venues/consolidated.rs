@@ -10,7 +10,8 @@ use marketdata::{
 };
 use protocol::Stamp;
 
-use super::payload::{OWN_SCALE, head, own_names};
+use super::payload::{OWN_SCALE, own_names};
+use crate::payload::head;
 
 /// Levels per side in the stream.
 const STREAM_LEVELS: usize = 20;

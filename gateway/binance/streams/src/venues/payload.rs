@@ -11,6 +11,8 @@ use marketdata::{
 use protocol::feed::{FeedChannelChanged, FeedLevel, FeedTraded};
 use protocol::{FeedState, Side, Stamp};
 
+use crate::payload::head;
+
 pub const OWN_VENUE: &str = "outcry";
 pub const OWN_SCALE: u8 = protocol::number::DECIMALS as u8;
 
@@ -275,12 +277,6 @@ pub fn write_channels(json: &mut Json, channels: impl Iterator<Item = FeedChanne
             json.time_field("receiveTime", Stamp(it.receive_ns));
         });
     }
-}
-
-pub(super) fn head(json: &mut Json, event: &str, time: Stamp, symbol: &str) {
-    json.text_field("e", event);
-    json.time_field("E", time);
-    json.text_field("s", symbol);
 }
 
 /// Writes the best bid and ask as `["price","quantity"]`, or null for an empty side.
