@@ -35,20 +35,34 @@ protocol::text_enum! {
 }
 
 /// A reason why the figures are not those of a whole, valid run.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
+    #[error("The run was interrupted.")]
     Interrupted,
     /// With its exit status.
+    #[error("The bot failed ({0}): see its output.")]
     BotFailed(String),
+    #[error("The bot exited before the end of the recording.")]
     BotExited,
+    #[error("The bot sent no request within {}: see its output, or raise --patience. {REACHING}", span_text(*.0))]
     NoRequest(Duration),
+    #[error("The bot did not move the clock for {}: if it is just slow, raise --patience.", span_text(*.0))]
     ClockNotMoved(Duration),
     /// The whole recording was played without a request.
+    #[error("The bot sent no request: see its output. {REACHING}")]
     NeverConnected,
     /// With the reason why its idle time cannot be skipped.
+    #[error(
+        "--skip-idle cannot run this bot: {0}. Use --speed 1, or move the clock with --lockstep."
+    )]
     Uncontrolled(String),
+    #[error("The recording is damaged, and ends early: {0}")]
     Damaged(String),
     /// The most by which the exchange was behind its schedule, in market time.
+    #[error(
+        "This machine did not keep up: the market was up to {} behind the bot's clock. Choose a lower --speed.",
+        span_text(*.0)
+    )]
     TooSlow(Duration),
 }
 
@@ -73,40 +87,6 @@ impl Problem {
 }
 
 const REACHING: &str = "Unless it runs with --isolate, it must connect to $BASE_HTTP.";
-
-impl fmt::Display for Problem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Problem::Interrupted => f.write_str("The run was interrupted."),
-            Problem::BotFailed(status) => write!(f, "The bot failed ({status}): see its output."),
-            Problem::BotExited => f.write_str("The bot exited before the end of the recording."),
-            Problem::NoRequest(time) => write!(
-                f,
-                "The bot sent no request within {}: see its output, or raise --patience. {REACHING}",
-                span_text(*time)
-            ),
-            Problem::ClockNotMoved(time) => write!(
-                f,
-                "The bot did not move the clock for {}: if it is just slow, raise --patience.",
-                span_text(*time)
-            ),
-            Problem::NeverConnected => {
-                write!(f, "The bot sent no request: see its output. {REACHING}")
-            }
-            Problem::Uncontrolled(why) => write!(
-                f,
-                "--skip-idle cannot run this bot: {why}. Use --speed 1, or move the clock with --lockstep."
-            ),
-            Problem::Damaged(why) => write!(f, "The recording is damaged, and ends early: {why}"),
-            Problem::TooSlow(lag) => write!(
-                f,
-                "This machine did not keep up: the market was up to {} behind the bot's clock. Choose a \
-                 lower --speed.",
-                span_text(*lag)
-            ),
-        }
-    }
-}
 
 protocol::text_enum! {
     /// What a recording has of a market.

@@ -2,9 +2,9 @@
 //! (docs/internals/decisions/skip-idle.md). Each command has its own reaction, and its own way to move its exchange.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{fmt, io};
 
 use platform::process_tree::{ProcessTree, UnseenWait};
 use platform::virtual_clock::{Timer, VirtualClock};
@@ -18,16 +18,9 @@ const REAL_CLOCK_TIMEOUT: Duration = Duration::from_secs(3);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The reason why a bot cannot run on simulated time.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub struct Uncontrolled(pub String);
-
-impl fmt::Display for Uncontrolled {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Uncontrolled {}
 
 pub struct ClockControl {
     pub clock: Arc<VirtualClock>,

@@ -128,18 +128,12 @@ fn file_of(path: &Path) -> Option<(u64, u64)> {
 }
 
 /// The reason why a log cannot be read any further.
+#[derive(Debug, thiserror::Error)]
 enum ReadError {
+    #[error("{0}")]
     Store(Error),
+    #[error("feed log: {0}")]
     Record(protocol::RecordError),
-}
-
-impl std::fmt::Display for ReadError {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            ReadError::Store(error) => write!(out, "{error}"),
-            ReadError::Record(error) => write!(out, "feed log: {error}"),
-        }
-    }
 }
 
 impl OpenLog {

@@ -85,43 +85,23 @@ pub fn home_name(log_id: u128, node: Option<u32>) -> String {
 }
 
 /// Why the folder is not in shared memory.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Warning {
+    #[error("there is no {path}; cursors and rings go to the data folder")]
     NoSharedMemory { path: PathBuf },
+    #[error("this user may not write into {path}; cursors and rings go to the data folder")]
     ClosedSharedMemory { path: PathBuf },
+    #[error(
+        "{path} has {free_bytes} bytes free of {needed_bytes} needed; cursors and rings go to \
+         the data folder (in a container: raise its shm size)"
+    )]
     SmallSharedMemory { path: PathBuf, free_bytes: u64, needed_bytes: u64 },
+    #[error(
+        "{path} belongs to another copy of this exchange; cursors and rings go to the data folder"
+    )]
     TakenSharedMemory { path: PathBuf },
+    #[error("cursors and rings stay in the data folder until all processes have stopped")]
     BegunElsewhere,
-}
-
-impl std::fmt::Display for Warning {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Warning::NoSharedMemory { path } => {
-                write!(f, "there is no {}; cursors and rings go to the data folder", path.display())
-            }
-            Warning::TakenSharedMemory { path } => write!(
-                f,
-                "{} belongs to another copy of this exchange; cursors and rings go to the data folder",
-                path.display()
-            ),
-            Warning::BegunElsewhere => write!(
-                f,
-                "cursors and rings stay in the data folder until all processes have stopped"
-            ),
-            Warning::ClosedSharedMemory { path } => write!(
-                f,
-                "this user may not write into {}; cursors and rings go to the data folder",
-                path.display()
-            ),
-            Warning::SmallSharedMemory { path, free_bytes, needed_bytes } => write!(
-                f,
-                "{} has {free_bytes} bytes free of {needed_bytes} needed; cursors and rings go to \
-                 the data folder (in a container: raise its shm size)",
-                path.display()
-            ),
-        }
-    }
 }
 
 /// The runtime folder of a node.

@@ -1,7 +1,5 @@
 //! Decoding of the messages that the peer sends, and the responses to its control frames.
 
-use std::fmt;
-
 use crate::buffer::ReadBuffer;
 use crate::frame::{
     FINAL, Header, MASK_BYTES, NO_MASK, OPCODE, RESERVED, apply_mask, opcode, push_frame,
@@ -33,16 +31,9 @@ pub enum Message<'a> {
 }
 
 /// An invalid frame, or a message above the size limit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("an invalid WebSocket frame, or a message above the size limit")]
 pub struct InvalidFrame;
-
-impl fmt::Display for InvalidFrame {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("an invalid WebSocket frame, or a message above the size limit")
-    }
-}
-
-impl std::error::Error for InvalidFrame {}
 
 /// A [`Decoder`] with the buffers of its connection.
 #[derive(Debug)]

@@ -11,7 +11,6 @@ use crate::decimal::Decimal;
 use crate::source::Source;
 use protocol::Side;
 use protocol::feed::FeedEvent;
-use std::fmt;
 
 pub use crate::message::{
     Depth, Item, ParseError, ParsedLevel, ParsedMark, ParsedMessage, ParsedQuote, ParsedTrade,
@@ -127,52 +126,41 @@ impl Sink for CollectingSink {
 }
 
 /// A diagnostic about one source, or about the whole connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Note<'a> {
     /// The update ids show that messages are missing: `found` arrived instead of `expected`.
+    #[error("gap: expected {expected}, found {found}")]
     Gap { expected: u64, found: u64 },
     /// The checksum shows that messages are missing.
+    #[error("gap: checksum sent {sent}, computed {computed}")]
     Checksum { sent: i32, computed: i32 },
     /// An update arrived before the snapshot that should precede it.
+    #[error("gap: no snapshot before {found}")]
     NoSnapshot { found: u64 },
     /// The venue restarted its sequence numbers.
+    #[error("the venue restarted its sequence at {found}")]
     Restarted { found: u64 },
     /// There is a gap between a snapshot and the buffered updates, the earliest of which is `first`.
+    #[error("snapshot {snapshot} does not reach the first kept update {first}")]
     SnapshotTooOld { snapshot: u64, first: u64 },
     /// An update that was already applied: a duplicate, or out of order.
+    #[error("repeated update {update}")]
     Repeated { update: u64 },
     /// The bid is at or above the ask after a complete update.
+    #[error("crossed book: bid {bid}, ask {ask}")]
     Crossed { bid: Decimal, ask: Decimal },
     /// A message that cannot be parsed.
+    #[error("unreadable: {reason}")]
     Unreadable { reason: &'a str },
     /// The venue rejected a request or a subscription.
+    #[error("refused: {reason}")]
     Rejected { reason: &'a str },
     /// No update has arrived for `seconds`; `found` is the result of the idle check.
+    #[error("silent for {seconds} s, and {found}")]
     Silent { seconds: u64, found: &'a str },
     /// A new connection is about to replace this one.
+    #[error("a new connection is opened: {reason}")]
     Renewing { reason: &'a str },
-}
-
-impl fmt::Display for Note<'_> {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match *self {
-            Note::Gap { expected, found } => write!(out, "gap: expected {expected}, found {found}"),
-            Note::Checksum { sent, computed } => {
-                write!(out, "gap: checksum sent {sent}, computed {computed}")
-            }
-            Note::NoSnapshot { found } => write!(out, "gap: no snapshot before {found}"),
-            Note::Restarted { found } => write!(out, "the venue restarted its sequence at {found}"),
-            Note::SnapshotTooOld { snapshot, first } => {
-                write!(out, "snapshot {snapshot} does not reach the first kept update {first}")
-            }
-            Note::Repeated { update } => write!(out, "repeated update {update}"),
-            Note::Crossed { bid, ask } => write!(out, "crossed book: bid {bid}, ask {ask}"),
-            Note::Unreadable { reason } => write!(out, "unreadable: {reason}"),
-            Note::Rejected { reason } => write!(out, "refused: {reason}"),
-            Note::Silent { seconds, found } => write!(out, "silent for {seconds} s, and {found}"),
-            Note::Renewing { reason } => write!(out, "a new connection is opened: {reason}"),
-        }
-    }
 }
 
 /// A trade. `scales` are those of its source, or wider ones if its numbers need them.

@@ -2,7 +2,6 @@
 //! replays what the live engine has executed since. So nothing waits for a snapshot, and each one verifies
 //! that the previous snapshot, the commands and the events are consistent.
 
-use std::fmt;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::Result;
@@ -57,24 +56,15 @@ impl SnapshotEngine {
 }
 
 /// Error: replaying the same commands has produced different events.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "executed again, commands {} to {to} give other events than in the log: a fault of the \
+     memory or of this build. The exchange stops; both states are kept in {DIFFERS_FOLDER}/, and \
+     the next start makes the events anew",
+    from + 1
+)]
 pub struct ReplayMismatch {
     /// The commands after `from`, up to and including `to`.
     pub from: u64,
     pub to: u64,
 }
-
-impl fmt::Display for ReplayMismatch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ReplayMismatch { from, to } = self;
-        write!(
-            f,
-            "executed again, commands {} to {to} give other events than in the log: a fault of the \
-             memory or of this build. The exchange stops; both states are kept in {DIFFERS_FOLDER}/, and \
-             the next start makes the events anew",
-            from + 1
-        )
-    }
-}
-
-impl std::error::Error for ReplayMismatch {}
