@@ -3,7 +3,7 @@
 
 use std::future::{Future, IntoFuture};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_nats::jetstream::context::{
@@ -17,6 +17,7 @@ use async_nats::jetstream::stream::{
 };
 use async_nats::jetstream::{self, ErrorCode};
 use async_nats::{Client, ConnectErrorKind, ConnectOptions, Event};
+use parking_lot::Mutex;
 
 use crate::Options;
 use crate::address::{Login, Server};
@@ -240,7 +241,7 @@ impl Connection {
 
     /// Errors: the connection has ended.
     pub(crate) fn check(&self) -> Result<(), FanoutError> {
-        match &*self.first_error.lock().unwrap_or_else(PoisonError::into_inner) {
+        match &*self.first_error.lock() {
             Some(why) => Err(self.lost(why)),
             None => Ok(()),
         }
@@ -398,7 +399,7 @@ fn record_error(first_error: &FirstError, event: &Event) {
         Event::ClientError(error) => error.to_string(),
         _ => return,
     };
-    first_error.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(why);
+    first_error.lock().get_or_insert(why);
 }
 
 #[cfg(test)]

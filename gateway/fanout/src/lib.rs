@@ -20,11 +20,11 @@ mod window;
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Mutex, PoisonError};
 
 use async_nats::rustls::ClientConfig;
 use bus::EventReader;
 use marketdata::Market;
+use parking_lot::Mutex;
 use protocol::{Sequence, Stamp};
 use status::FanoutState;
 
@@ -109,13 +109,13 @@ impl FanoutMetrics {
             sequence: self.sequence.load(Relaxed),
             messages: self.messages.load(Relaxed),
             failures: self.failures.load(Relaxed),
-            problem: self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone(),
+            problem: self.problem.lock().clone(),
         }
     }
 
     fn set_problem(&self, error: Option<&FanoutError>) {
         let problem = error.map(|error| format!("fan-out: {error}"));
-        *self.problem.lock().unwrap_or_else(PoisonError::into_inner) = problem;
+        *self.problem.lock() = problem;
     }
 }
 

@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use accounts::Accounts;
 use binance_futures::streams::is_like_listen_key;
 use gateway_core::wire::intercept::Forwarded;
 use gateway_core::wire::outbox::Close;
+use parking_lot::Mutex;
 use protocol::ApiKey;
 use tokio::time::Instant;
 
@@ -132,10 +133,6 @@ impl Connection {
         }
     }
 
-    fn inner(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records that the connection is open. `path` must not contain a listen key.
     pub(crate) fn record_open(&self, path: &str) {
         self.client.record("open", |json| json.text_field("path", path));
@@ -147,7 +144,7 @@ impl Connection {
 
     pub(crate) fn closed(&self, is_by_server: bool) {
         let closed = Inner { is_closed: true, ..Inner::default() };
-        let Inner { cut_by: rule, queue, .. } = std::mem::replace(&mut *self.inner(), closed);
+        let Inner { cut_by: rule, queue, .. } = std::mem::replace(&mut *self.inner.lock(), closed);
         queue.into_values().for_each(|mut message| self.record(&mut message, false));
         self.client.record("close", |json| {
             json.text_field(
@@ -159,7 +156,7 @@ impl Connection {
     }
 
     pub(crate) fn is_closed(&self) -> bool {
-        self.inner().is_closed
+        self.inner.lock().is_closed
     }
 
     pub(crate) fn wake(&self) {
@@ -181,7 +178,7 @@ impl Connection {
         key: ApiKey,
         subscription: Option<Option<u32>>,
     ) {
-        let (owner, mut inner) = (Owner::of(accounts, Some(key)), self.inner());
+        let (owner, mut inner) = (Owner::of(accounts, Some(key)), self.inner.lock());
         inner.uses_exempt_key |= owner.is_exempt;
         let is_new =
             |it: &String| inner.accounts.len() < ACCOUNTS_MAX && !inner.accounts.contains(it);
@@ -198,7 +195,7 @@ impl Connection {
             owner
                 .into_iter()
                 .for_each(|key| self.identify(&gateway.orders(0).state.accounts, key, Some(None)));
-            let mut inner = self.inner();
+            let mut inner = self.inner.lock();
             let names = match owner {
                 Some(_) if self.client.is_of_futures() => &mut inner.listen_keys,
                 Some(_) => continue,
@@ -211,7 +208,7 @@ impl Connection {
     }
 
     pub(crate) fn unsubscribe(&self, names: &[String]) {
-        let mut inner = self.inner();
+        let mut inner = self.inner.lock();
         inner.streams.retain(|it| !names.contains(it));
         inner.listen_keys.retain(|it| !names.contains(it));
     }
@@ -222,7 +219,7 @@ impl Connection {
 
     /// Applies the rules to the connection as a whole, and logs their hits.
     fn decide(&self, kind: Kind<'_>, only: Option<u64>, at: LogPosition, subject: &str) -> Plan {
-        let inner = self.inner();
+        let inner = self.inner.lock();
         if inner.is_exempt() {
             return Plan::default();
         }
@@ -265,7 +262,7 @@ impl Connection {
 
     /// Applies a new `expire` rule, and returns the listen keys that it hits. The core must not be locked.
     pub(crate) fn apply_expire_rule(&self, id: u64, at: LogPosition) -> Vec<String> {
-        let mut keys = self.inner().listen_keys.clone();
+        let mut keys = self.inner.lock().listen_keys.clone();
         keys.retain(|key| {
             let api_key = self.state.futures.streams.users.lock().owner_of_listen_key(key);
             let owner = Owner::of(&self.state.gateway.orders(0).state.accounts, api_key);
@@ -282,7 +279,7 @@ impl Connection {
     }
 
     pub(crate) fn is_mute(&self) -> bool {
-        let inner = self.inner();
+        let inner = self.inner.lock();
         let socket = self.subject(Kind::OpenSocket, &inner.accounts);
         !inner.is_exempt() && self.state.rules().mutes(&socket, Instant::now())
     }
@@ -290,21 +287,21 @@ impl Connection {
     /// Queues a message that is due at once, or with `cut` the end of the connection in its place.
     pub(crate) fn send(&self, bytes: Vec<u8>, cut: Option<Cut>, rule: Option<&str>) {
         let message = Message { cut, rule: rule.map(str::to_owned), ..Message::of(bytes) };
-        self.inner().push(Instant::now(), message);
+        self.inner.lock().push(Instant::now(), message);
         self.has_work.store(true, Ordering::Relaxed);
         self.wake();
     }
 
     /// Queues a message of a FIX connection. It waits for `delay`, and for all earlier messages.
     pub(crate) fn send_in_order(&self, message: Message, delay: Duration) {
-        let mut inner = self.inner();
+        let mut inner = self.inner.lock();
         let due = inner.due_in(ONLY_STREAM, delay);
         inner.push(due, message);
         self.has_work.store(true, Ordering::Relaxed);
     }
 
     pub(crate) fn parse_event<'a>(&self, json: &'a str) -> Event<'a> {
-        Event::parse(json, &self.inner().streams)
+        Event::parse(json, &self.inner.lock().streams)
     }
 
     /// Applies the rules to an event in JSON. `json` is the slice of `text` that holds it, and `frame` turns the
@@ -333,7 +330,7 @@ impl Connection {
         if matches!(plan.exclusive, Some(Action::Drop | Action::Silence { .. })) {
             return self.record(&mut message, false);
         }
-        let mut inner = self.inner();
+        let mut inner = self.inner.lock();
         let stream = if self.client.via == Via::Fix { ONLY_STREAM } else { &event.stream };
         let due = inner.due_in(stream, plan.before + plan.after);
         let kind = (event.stream.clone(), event.kind.to_owned());
@@ -359,7 +356,7 @@ impl Connection {
 
     /// Applies the rules to an event, and logs their hits. The core must not be locked.
     pub(crate) fn decide_event(&self, event: &Event<'_>, allows: Allows) -> Plan {
-        let inner = self.inner();
+        let inner = self.inner.lock();
         let owner = inner.subscriptions.get(&event.subscription).filter(|_| event.is_user_data());
         if owner.map_or(inner.is_exempt(), |it| it.is_exempt) {
             return Plan::default();
@@ -410,7 +407,7 @@ impl Connection {
 
     /// Takes the messages that are due now; with `is_last`, all of them.
     pub(crate) fn take_due(&self, is_last: bool) -> Due {
-        let (mut inner, mut due, now) = (self.inner(), Due::default(), Instant::now());
+        let (mut inner, mut due, now) = (self.inner.lock(), Due::default(), Instant::now());
         while inner.cut_by.is_none()
             && let Some(key) =
                 inner.queue.keys().next().copied().filter(|it| is_last || it.0 <= now)

@@ -3,9 +3,10 @@
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use gateway_core::wire::listener::Peer;
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -62,10 +63,6 @@ pub struct Faults {
     serve_lane: OnceLock<(ServeLane, Vec<FixPort>)>,
     connections: Mutex<Vec<Weak<Connection>>>,
     connections_opened: AtomicU64,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 async fn listen(port: u16) -> Result<(TcpListener, u16), String> {
@@ -223,7 +220,7 @@ impl Faults {
     }
 
     pub(crate) fn lanes(&self) -> Vec<Arc<Lane>> {
-        lock(&self.lanes).iter().map(|it| Arc::clone(&it.0)).collect()
+        self.lanes.lock().iter().map(|it| Arc::clone(&it.0)).collect()
     }
 
     pub(crate) fn lane(&self, name: &str) -> Option<Arc<Lane>> {
@@ -254,7 +251,7 @@ impl Faults {
             fix.push(listener);
             fix_ports.push((kind, port));
         }
-        let mut lanes = lock(&self.lanes);
+        let mut lanes = self.lanes.lock();
         if lanes.iter().any(|it| it.0.name == name) {
             return Err(format!("lane {name} exists: choose another name, or delete it"));
         }
@@ -274,7 +271,7 @@ impl Faults {
 
     /// Closes a lane with its connections, and removes its rules. Returns `false` if there is no such lane.
     pub(crate) async fn remove_lane(&self, name: &str) -> bool {
-        let removed = lock(&self.lanes).extract_if(.., |it| it.0.name == name).next();
+        let removed = self.lanes.lock().extract_if(.., |it| it.0.name == name).next();
         let Some((lane, task)) = removed else { return false };
         self.remove_rules(|it| it.rule.lane.as_deref() == Some(name));
         lane.stop.send_replace(true);
@@ -305,7 +302,7 @@ impl Faults {
 
     pub(crate) fn add_connection(&self, client: Client) -> Arc<Connection> {
         let connection = Arc::new(Connection::new(Arc::clone(&self.state), client));
-        let mut connections = lock(&self.connections);
+        let mut connections = self.connections.lock();
         if connections.len() == connections.capacity() {
             connections.retain(|it| it.strong_count() > 0);
         }
@@ -314,7 +311,8 @@ impl Faults {
     }
 
     fn open_connections(&self) -> Vec<Arc<Connection>> {
-        lock(&self.connections)
+        self.connections
+            .lock()
             .iter()
             .filter_map(Weak::upgrade)
             .filter(|it| !it.is_closed())

@@ -1,10 +1,10 @@
 //! Lanes: extra ports that each stand for one client's address, and the record of their traffic.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use gateway_core::json::{Json, TimeUnit};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 pub(crate) const LANES_MAX: usize = 64;
@@ -62,7 +62,7 @@ struct Entries {
 impl Record {
     /// Adds an entry and returns its number, from 1.
     pub(crate) fn add(&self, connection: u64, kind: &str, fields: impl FnOnce(&mut Json)) -> u64 {
-        let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.entries.lock();
         let number = entries.dropped + entries.kept.len() as u64 + 1;
         let entry = Json::of(TimeUnit::Millisecond, |json| {
             json.number_field("number", number);
@@ -83,7 +83,7 @@ impl Record {
 
     /// Returns the entries after this number, and how many of them are no longer kept.
     pub(crate) fn page(&self, after: u64) -> String {
-        let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let entries = self.entries.lock();
         let skipped = usize::try_from(after.saturating_sub(entries.dropped)).unwrap_or(usize::MAX);
         Json::of(TimeUnit::Millisecond, |json| {
             json.array_field("entries", |json| {

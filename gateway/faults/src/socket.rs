@@ -6,7 +6,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use accounts::Accounts;
 use binance_api::params::Params;
@@ -21,6 +21,7 @@ use gateway_core::state::limits::PeerId;
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::intercept::{Forwarded, Interceptor};
 use gateway_core::wire::outbox::{Outbox, PendingResponse};
+use parking_lot::Mutex;
 use protocol::ApiKey;
 use sbe::SchemaId;
 use serde::Deserialize;
@@ -127,13 +128,9 @@ impl SocketInterceptor {
         })
     }
 
-    fn requests(&self) -> MutexGuard<'_, Requests> {
-        self.requests.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Hands a request to the session. `rest` is its text after the id.
     fn start(&self, rest: &str, faults: RequestFaults, running: Running) {
-        let mut requests = self.requests();
+        let mut requests = self.requests.lock();
         if !requests.is_closed {
             requests.started += 1;
             let id = requests.started;
@@ -198,7 +195,7 @@ impl SocketInterceptor {
     }
 
     fn respond(&self, request: &Request, caller: &Caller, mut outcome: Outcome<Envelope>) {
-        if self.requests().is_closed {
+        if self.requests.lock().is_closed {
             outcome = outcome.undelivered();
         }
         let is_sent = !matches!(outcome, Outcome::Cut(..));
@@ -277,7 +274,7 @@ impl SocketInterceptor {
     fn take_running(&self, text: &str) -> Option<(Running, Real<Envelope>)> {
         let (id, after_id) = text.strip_prefix(ID_START)?.strip_prefix(OWN_ID)?.split_once('"')?;
         let frame: ResponseFrame<'_> = serde_json::from_str(text).ok()?;
-        let running = self.requests().running.remove(&id.parse().ok()?)?;
+        let running = self.requests.lock().running.remove(&id.parse().ok()?)?;
         let body = frame.result.get();
         let start = body.as_ptr().addr() - after_id.as_ptr().addr();
         let envelope =
@@ -299,13 +296,13 @@ impl SocketInterceptor {
         let retry_after = seconds_to_wait(&json["error"], 1_000_000);
         let weight = json["rateLimits"].as_array().and_then(|it| weight(it));
         let real = Real { status, body: body.to_string(), retry_after, weight, envelope };
-        Some((self.requests().running.remove(&id)?, real))
+        Some((self.requests.lock().running.remove(&id)?, real))
     }
 
     /// Forwards the response to a control message of streams, or to a request that was not taken over.
     fn forward_other_response(&self, text: &str, frame: Vec<u8>) {
         let silenced_by = self.connection.silences_response(self.connection.state.position());
-        if let Some(request) = self.requests().controls.pop_front() {
+        if let Some(request) = self.requests.lock().controls.pop_front() {
             self.connection.client.record("response", |json| {
                 json.number_field("request", request);
                 response_fields(json, if text.starts_with("{\"code\":") { 400 } else { 200 }, text);
@@ -356,7 +353,7 @@ impl Interceptor for SocketInterceptor {
 
     fn closed(&self, is_by_server: bool) {
         let requests = std::mem::replace(
-            &mut *self.requests(),
+            &mut *self.requests.lock(),
             Requests { is_closed: true, ..Requests::default() },
         );
         for running in requests.running.into_values() {
@@ -377,12 +374,12 @@ impl Interceptor for SocketInterceptor {
 
     fn request(&self, orders: &OrderState, text: &str, session: Option<ApiKey>) {
         if self.take_over(orders, text, session).is_none() {
-            self.requests().ready.push_back((text.to_owned(), RequestFaults::default()));
+            self.requests.lock().ready.push_back((text.to_owned(), RequestFaults::default()));
         }
     }
 
     fn next_request(&self) -> Option<(String, RequestFaults)> {
-        self.requests().ready.pop_front()
+        self.requests.lock().ready.pop_front()
     }
 
     fn control(&self, text: &str) {
@@ -398,7 +395,7 @@ impl Interceptor for SocketInterceptor {
                 json.text_field("streams", &streams.collect::<Vec<_>>().join("/"))
             });
         });
-        self.requests().controls.extend(entry);
+        self.requests.lock().controls.extend(entry);
         match method {
             "SUBSCRIBE" => self.connection.subscribe(names),
             "UNSUBSCRIBE" => self.connection.unsubscribe(&names),
@@ -418,7 +415,7 @@ impl Interceptor for SocketInterceptor {
             }
             frames = rest;
         }
-        let requests = self.requests();
+        let requests = self.requests.lock();
         let has_requests = !(requests.running.is_empty() && requests.ready.is_empty());
         self.has_requests.store(has_requests, Ordering::Relaxed);
         drop(requests);

@@ -1,11 +1,12 @@
 //! The state of fault injection that all connections share.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use accounts::Accounts;
 use gateway_core::Gateway;
 use gateway_core::json::Json;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::ApiKey;
 use protocol::command::key_permission;
 use tokio::sync::{Notify, Semaphore};
@@ -133,7 +134,7 @@ impl State {
     }
 
     pub(crate) fn rules(&self) -> MutexGuard<'_, RuleSet> {
-        self.rules.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rules.lock()
     }
 
     pub(crate) fn decide(&self, subject: &Subject<'_>) -> Plan {

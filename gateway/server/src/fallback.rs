@@ -1,8 +1,8 @@
 //! The server that responds on the gateway's port while the gateway cannot: during a start, and while its
 //! thread waits for a disk that hangs. It runs on a thread of its own, and never touches the disk.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use axum::Router;
@@ -16,6 +16,7 @@ use gateway_core::options::Options;
 use gateway_core::wire::http::error_response;
 use gateway_core::wire::listener::{Peer, Port};
 use gateway_core::wire::threads::Threads;
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -52,20 +53,16 @@ impl Fallback {
 
     /// Runs a start-up step that may take long, and shows it in `/readyz` meanwhile.
     pub fn during<T>(&self, step: &'static str, run: impl FnOnce() -> T) -> T {
-        let before = self.known().step.replace(step);
+        let before = self.0.lock().step.replace(step);
         let outcome = run();
-        self.known().step = before;
+        self.0.lock().step = before;
         outcome
     }
 
     /// Called once the node runs. Its state is then shown, and the cluster's admin routes work.
     pub fn set_host(&self, options: Options, host: Arc<Host>) {
-        let mut known = self.known();
+        let mut known = self.0.lock();
         (known.options, known.host) = (options, Some(host));
-    }
-
-    fn known(&self) -> MutexGuard<'_, FallbackState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Serves until `started` is true, or its sender is dropped.
@@ -75,7 +72,7 @@ impl Fallback {
         started: watch::Receiver<bool>,
     ) {
         self.serve(listener, started).await;
-        self.known().step = None;
+        self.0.lock().step = None;
     }
 
     /// After the start: serves whenever the gateway is blocked by the disk. It never ends by itself.
@@ -83,7 +80,7 @@ impl Fallback {
         self: &Arc<Self>,
         listener: &std::net::TcpListener,
     ) -> std::io::Result<()> {
-        let Some(host) = self.known().host.clone() else { return Ok(()) };
+        let Some(host) = self.0.lock().host.clone() else { return Ok(()) };
         let heartbeat = || host.heartbeat.load(Ordering::Relaxed);
         let (mut seen, mut seen_at) = (heartbeat(), Instant::now());
         loop {
@@ -114,14 +111,14 @@ impl Fallback {
             .route("/admin/v1/cluster/{action}", any(cluster_route))
             .fallback(|State(fallback): Shared| async move { fallback.unavailable() })
             .with_state(Arc::clone(self));
-        let port = Port::new(listener, &self.known().options, &Arc::default(), Threads::current());
+        let port = Port::new(listener, &self.0.lock().options, &Arc::default(), Threads::current());
         let drain_watch = port.drain_watch();
         accept(port, App::new(app, None), HEADERS_BYTES_MAX, until, LAST_REQUESTS_TIME).await;
         wait_while(DRAIN, || !drain_watch.is_drained()).await;
     }
 
     fn unavailable(&self) -> Response {
-        let error = match self.known().step {
+        let error = match self.0.lock().step {
             Some(_) => ApiError::new(-1016, "The exchange is starting: see /readyz."),
             None => ApiError::new(-1008, "The exchange waits for its disk: see /readyz."),
         };
@@ -132,7 +129,7 @@ impl Fallback {
 type Shared = State<Arc<Fallback>>;
 
 async fn not_ready(State(fallback): Shared) -> Response {
-    let FallbackState { host, step, .. } = fallback.known().clone();
+    let FallbackState { host, step, .. } = fallback.0.lock().clone();
     readiness::on_fallback(host.as_deref(), step)
 }
 
@@ -141,7 +138,7 @@ async fn cluster_route(
     ConnectInfo(peer): ConnectInfo<Peer>,
     request: Request,
 ) -> Response {
-    let known = fallback.known().clone();
+    let known = fallback.0.lock().clone();
     match &known.host {
         Some(host) => admin::handle_on_fallback(&known.options, host, &peer, request).await,
         None => fallback.unavailable(),

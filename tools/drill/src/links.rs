@@ -5,11 +5,12 @@
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -44,12 +45,8 @@ pub(crate) struct Traffic {
 struct Search(Arc<Mutex<Option<(String, Traffic)>>>);
 
 impl Search {
-    fn lock(&self) -> MutexGuard<'_, Option<(String, Traffic)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn scan(&self, bytes: &[u8]) {
-        if let Some((text, traffic)) = &mut *self.lock() {
+        if let Some((text, traffic)) = &mut *self.0.lock() {
             let matches = bytes.windows(text.len().max(1)).filter(|it| *it == text.as_bytes());
             traffic.matches += matches.count() as u64;
             traffic.bytes += bytes.len() as u64;
@@ -132,11 +129,11 @@ impl Links {
 
     /// Begins to search the traffic of all links for a text.
     pub(crate) fn begin_search(&self, text: &str) {
-        *self.search.lock() = Some((text.to_owned(), Traffic::default()));
+        *self.search.0.lock() = Some((text.to_owned(), Traffic::default()));
     }
 
     pub(crate) fn end_search(&self) -> Traffic {
-        self.search.lock().take().map(|(_, traffic)| traffic).unwrap_or_default()
+        self.search.0.lock().take().map(|(_, traffic)| traffic).unwrap_or_default()
     }
 
     /// Lets all data pass again.

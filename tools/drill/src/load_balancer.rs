@@ -4,12 +4,12 @@
 //! traffic is recorded.
 
 use std::net::SocketAddr;
-use std::sync::{Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use certify::record::Closer;
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -102,7 +102,7 @@ async fn relay(mut near: TcpStream, address: SocketAddr, is_up: impl Fn() -> boo
         by = copy(from_node, to_bot, Direction::ToBot, &tap) => by,
         () = node_down => Closer::Exchange,
     };
-    tap.into_inner().unwrap_or_else(PoisonError::into_inner).close(by);
+    tap.into_inner().close(by);
 }
 
 /// Copies one direction until either side closes, and returns that side.
@@ -119,7 +119,7 @@ async fn copy(
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
         let Ok(length @ 1..) = from.read(&mut buffer).await else { return sender };
-        tap.lock().unwrap_or_else(PoisonError::into_inner).read(direction, &buffer[..length]);
+        tap.lock().read(direction, &buffer[..length]);
         if to.write_all(&buffer[..length]).await.is_err() {
             return receiver;
         }

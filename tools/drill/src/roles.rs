@@ -1,9 +1,11 @@
 //! The history of each node's role, recorded by polling its status.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::cluster_client::ClusterClient;
 
@@ -46,7 +48,7 @@ impl RoleHistory {
 
     /// The role changes of the node with this number.
     fn changes(&self, number: usize) -> MutexGuard<'_, Changes> {
-        self.0[number - 1].lock().unwrap_or_else(PoisonError::into_inner)
+        self.0[number - 1].lock()
     }
 
     pub(super) fn note(&self, number: usize, at_us: u64, role: Role) {

@@ -3,13 +3,14 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::io::Cursor;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use certify::record::{
     Closer, ENTRIES_MAX, Entry, Event, Kind, Params, Request, Response, USER_STREAM,
 };
 use certify::text::now;
 use methods::Method;
+use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
@@ -33,26 +34,22 @@ struct Recorded {
 }
 
 impl Recorder {
-    fn lock(&self) -> MutexGuard<'_, Recorded> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Appends the entries that `record` lacks.
     pub(super) fn update(&self, record: &mut Vec<Entry>) {
-        record.extend_from_slice(self.lock().entries.get(record.len()..).unwrap_or_default());
+        record.extend_from_slice(self.0.lock().entries.get(record.len()..).unwrap_or_default());
     }
 
     pub(super) fn order_requests(&self) -> u64 {
-        self.lock().order_requests
+        self.0.lock().order_requests
     }
 
     /// Whether some traffic could not be recorded.
     pub(super) fn has_gap(&self) -> bool {
-        self.lock().has_gap
+        self.0.lock().has_gap
     }
 
     pub(super) fn tap(&self) -> Tap {
-        let mut recorded = self.lock();
+        let mut recorded = self.0.lock();
         recorded.connections += 1;
         Tap { recorder: self.clone(), connection: recorded.connections, ..Tap::default() }
     }
@@ -124,11 +121,11 @@ impl Tap {
 
     fn give_up(&mut self) {
         self.protocol = Protocol::Other;
-        self.recorder.lock().has_gap = true;
+        self.recorder.0.lock().has_gap = true;
     }
 
     fn add(&self, kind: Kind) -> u64 {
-        let mut recorded = self.recorder.lock();
+        let mut recorded = self.recorder.0.lock();
         let number = recorded.entries.len() as u64 + 1;
         recorded.has_gap |= recorded.entries.len() == ENTRIES_MAX;
         if !recorded.has_gap {
@@ -144,7 +141,7 @@ impl Tap {
         let request = Request { method: method.to_owned(), params, api: None };
         let is_order = request.sends_order();
         let number = self.add(Kind::Request(request));
-        self.recorder.lock().order_requests += u64::from(is_order);
+        self.recorder.0.lock().order_requests += u64::from(is_order);
         number
     }
 

@@ -1,13 +1,14 @@
 //! The traders of a drill: the thread of the load generator, and the orders that it has sent so far.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail};
 use load::LoadError;
 use load::failover::{FailoverLoad, FailoverOptions, OrderEvent, OrderResult};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::overload::Overload;
 use crate::requests::Requests;
@@ -88,12 +89,6 @@ struct Shared {
     burst_node: AtomicUsize,
 }
 
-impl Shared {
-    fn requests(&self) -> MutexGuard<'_, Requests> {
-        self.requests.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 pub(super) struct Traders {
     /// All times of a drill count from here.
     pub(super) epoch: Instant,
@@ -148,7 +143,7 @@ impl Traders {
             self.join()?;
             bail!("the traders have stopped");
         }
-        Ok(self.shared.requests())
+        Ok(self.shared.requests.lock())
     }
 
     /// Whether all of the newest responses came in time.
@@ -163,7 +158,7 @@ impl Traders {
     pub(super) fn finish(mut self) -> Result<(Requests, Load)> {
         self.shared.stop.store(true, Ordering::Release);
         let load = self.join()?;
-        Ok((std::mem::take(&mut *self.shared.requests()), load))
+        Ok((std::mem::take(&mut *self.shared.requests.lock()), load))
     }
 
     fn join(&mut self) -> Result<Load> {
@@ -224,7 +219,7 @@ fn trade(
         let idle_time = if load.in_flight() == 0 { load.idle_time() } else { Duration::ZERO };
         thread::sleep(idle_time.clamp(POLL_INTERVAL, IDLE_INTERVAL));
         load.poll()?;
-        if let Ok(mut requests) = shared.requests.try_lock() {
+        if let Some(mut requests) = shared.requests.try_lock() {
             record(&mut load, &mut requests);
         }
     }
@@ -233,10 +228,10 @@ fn trade(
         thread::sleep(POLL_INTERVAL);
         load.poll()?;
     }
-    record(&mut load, &mut shared.requests());
+    record(&mut load, &mut shared.requests.lock());
     drop(unknown);
     for (number, outcome) in queries.join().expect("the queries do not panic") {
-        shared.requests().get_mut(number).outcome = outcome;
+        shared.requests.lock().get_mut(number).outcome = outcome;
     }
     Ok(Load { paused_seconds: overload.paused_us.div_ceil(1_000_000), ..reached })
 }

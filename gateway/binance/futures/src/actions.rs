@@ -1,6 +1,6 @@
 //! Sends the commands of a futures request, and responds when all of them are executed.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
@@ -10,6 +10,7 @@ use gateway_core::state::rejections::RequestSummary;
 use gateway_core::state::{
     CommandSender, ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest,
 };
+use parking_lot::Mutex;
 use protocol::{AccountId, Command, RateLimitInterval};
 
 use binance_api::console::{self, record_failed_command};
@@ -126,7 +127,7 @@ struct ResultSlot {
 impl ResultSlot {
     /// Stores the result, and sends the response if it was the last one.
     fn fill(self, result: Result<String, ApiError>, measured: Option<RequestTiming>) {
-        let mut response = self.response.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut response = self.response.lock();
         response.results[self.index] = Some(result);
         if response.results.iter().any(Option::is_none) {
             return;

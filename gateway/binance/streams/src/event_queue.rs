@@ -1,7 +1,7 @@
 //! The queue of messages that wait to be written to one subscriber of server-sent events.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::Wake;
 
 use gateway_core::options::OutboxLimits;
@@ -9,6 +9,7 @@ use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::SHARED_BYTES;
 use gateway_core::wire::pacing::{PacedQueue, Pacing};
 use gateway_core::wire::pool::Share;
+use parking_lot::Mutex;
 use protocol::Sequence;
 use tokio::sync::Notify;
 
@@ -68,13 +69,9 @@ impl EventQueue {
         EventQueue { limits, state: waiting, ready: Notify::new(), share }
     }
 
-    fn lock(&self) -> MutexGuard<'_, QueueState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Sets after which message the subscription begins.
     pub(super) fn begin(&self, at: EventId) {
-        self.lock().newest = at;
+        self.state.lock().newest = at;
     }
 
     /// Queues a message. The reader is woken by `wake_list`. Without a sequence, it has the id of the one before.
@@ -85,7 +82,7 @@ impl EventQueue {
         message: Arc<str>,
         wake_list: &mut WakeList,
     ) {
-        let mut waiting = self.lock();
+        let mut waiting = self.state.lock();
         if waiting.end.is_some() {
             return;
         }
@@ -108,19 +105,19 @@ impl EventQueue {
     }
 
     pub(super) fn push_notice(&self, notice: Arc<str>) {
-        self.lock().notice = Some(notice);
+        self.state.lock().notice = Some(notice);
         self.ready.notify_one();
     }
 
     /// Ends the stream after the queued messages are written. The first reason is kept.
     pub(super) fn end(&self, end: End) {
-        self.lock().end.get_or_insert(end);
+        self.state.lock().end.get_or_insert(end);
         self.ready.notify_one();
     }
 
     /// Takes the messages for one chunk. Returns the reason if the stream ends after them.
     pub(super) fn take(&self, writer: &mut EventWriter, into: &mut String) -> Option<End> {
-        let mut waiting = self.lock();
+        let mut waiting = self.state.lock();
         if waiting.pacing == Pacing::Paused && waiting.end.is_none() {
             return None;
         }
@@ -142,17 +139,17 @@ impl EventQueue {
 
 impl PacedQueue for EventQueue {
     fn set_pacing(&self, pacing: Pacing) {
-        self.lock().pacing = pacing;
+        self.state.lock().pacing = pacing;
         self.ready.notify_one();
     }
 
     fn has_paused_output(&self) -> bool {
-        let waiting = self.lock();
+        let waiting = self.state.lock();
         waiting.pacing == Pacing::Paused && !waiting.messages.is_empty()
     }
 
     fn is_delivering(&self) -> bool {
-        let waiting = self.lock();
+        let waiting = self.state.lock();
         waiting.pacing != Pacing::Paused && !waiting.messages.is_empty()
     }
 }

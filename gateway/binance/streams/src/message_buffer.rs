@@ -1,7 +1,9 @@
 //! An in-memory buffer of stream messages, which a relay reads in place of a socket.
 
 use std::mem;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 /// One message of a stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,10 +21,10 @@ pub(super) struct MessageBuffer(Arc<Mutex<Vec<StreamPayload>>>);
 impl MessageBuffer {
     pub(super) fn put(&self, stream: &Arc<str>, payload: &Arc<str>) {
         let message = StreamPayload { stream: Arc::clone(stream), payload: Arc::clone(payload) };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(message);
+        self.0.lock().push(message);
     }
 
     pub(super) fn take(&self) -> Vec<StreamPayload> {
-        mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        mem::take(&mut *self.0.lock())
     }
 }

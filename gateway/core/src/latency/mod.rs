@@ -20,9 +20,9 @@ pub use windows::{LatencyStats, Quantiles, Totals, Window};
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
+use parking_lot::{Mutex, MutexGuard};
 use protocol::{AccountId, OrderId, SECOND_NS};
 use rustc_hash::FxHashMap;
 use status::CommandTimes;
@@ -160,10 +160,6 @@ pub struct LatencyReport {
     pub accounts: Vec<(AccountId, LatencyStats)>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Latency {
     /// `zero` is the origin of the node's times, if it records any. `orders_max` is the number of newest
     /// orders that can be traced.
@@ -214,7 +210,7 @@ impl Latency {
         parsed: Instant,
     ) -> Option<TraceStart> {
         self.zero?;
-        let mut samples = lock(&self.samples);
+        let mut samples = self.samples.lock();
         let parsed = match samples.sent.last_mut() {
             Some(last) if last.moment == parsed && last.account == account => {
                 last.commands += 1;
@@ -255,7 +251,7 @@ impl Latency {
             return;
         }
         let now = self.now();
-        let mut samples = lock(&self.samples);
+        let mut samples = self.samples.lock();
         if samples.written.is_empty() {
             self.sampled.notify_one();
         }
@@ -272,8 +268,8 @@ impl Latency {
     }
 
     fn up_to_date(&self) -> (MutexGuard<'_, Aggregates>, bool) {
-        let mut aggregates = lock(&self.aggregates);
-        let mut samples = lock(&self.samples);
+        let mut aggregates = self.aggregates.lock();
+        let mut samples = self.samples.lock();
         aggregates.taken.rate = samples.rate;
         std::mem::swap(&mut *samples, &mut aggregates.taken);
         drop(samples);
@@ -315,7 +311,7 @@ impl Latency {
 
     /// Returns the number of newest orders that can be traced.
     pub fn orders_max(&self) -> usize {
-        lock(&self.aggregates).traces.orders_max()
+        self.aggregates.lock().traces.orders_max()
     }
 
     /// Seconds since the start.
@@ -397,7 +393,7 @@ mod tests {
         let (stage, span) = trace.spans().nth(3).unwrap();
         assert!(stage == 3 && span.abs_diff(3_000_000) <= 16, "{stage} took {span} ns, as rounded");
         assert_eq!(latency.trace(OrderId(4)), None);
-        let mut aggregates = lock(&latency.aggregates);
+        let mut aggregates = latency.aggregates.lock();
         aggregates.settle(1_000);
         let stats = aggregates.all.stats(1_000);
         let since_start = stats.windows.last().unwrap();

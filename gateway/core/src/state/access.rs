@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use ring::digest::{SHA256, digest};
 use tracing::warn;
 
@@ -68,7 +68,7 @@ impl TokenGuard {
         if sent.is_empty() {
             return Ok(None);
         }
-        let mut attempts = self.lock();
+        let mut attempts = self.0.lock();
         let network = attempts.network_of(from, now);
         let clear_at = attempts.clear_at.get(&network).map_or(now, |at| now.max(*at));
         let retry_after = (clear_at - now).saturating_sub((BURST - 1) * INTERVAL);
@@ -85,10 +85,6 @@ impl TokenGuard {
                 None
             }
         })
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Attempts> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -4,9 +4,10 @@
 
 use std::io::{self, BufRead, IoSlice, Read, Write};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
+use parking_lot::Mutex;
 use tls::rustls::ServerConnection;
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::TcpStream;
@@ -19,10 +20,6 @@ const PIECE_BYTES: usize = 32 * 1024;
 const KEPT_BYTES: usize = 4 * 1024;
 
 type Session = Arc<Mutex<ServerConnection>>;
-
-fn lock(session: &Session) -> MutexGuard<'_, ServerConnection> {
-    session.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 pub(super) fn split(
     mut connection: ServerConnection,
@@ -67,7 +64,7 @@ impl Decryptor {
         if !self.may_have_text {
             ready!(socket.as_ref().poll_read_ready(context))?;
         }
-        let (mut session, before) = (lock(&self.session), buffer.filled().len());
+        let (mut session, before) = (self.session.lock(), buffer.filled().len());
         self.may_have_text = true;
         while copy_text(&mut session, buffer) {
             let has_text = buffer.filled().len() > before;
@@ -195,7 +192,7 @@ impl Encryptor {
 
     /// Encrypts one piece, which begins `offset` bytes into the slices. Returns its length.
     fn encrypt(&mut self, slices: &[IoSlice<'_>], offset: usize) -> io::Result<usize> {
-        let mut session = lock(&self.session);
+        let mut session = self.session.lock();
         // Its own messages, such as alerts, go first and must not count against the size of the piece.
         take_records(&mut session, &mut self.records)?;
         let count = match offset {
@@ -233,7 +230,7 @@ impl Encryptor {
         mut send: impl FnMut(&[u8]) -> Poll<io::Result<usize>>,
     ) -> Poll<io::Result<()>> {
         if std::mem::take(&mut self.sends_close_notify) {
-            let mut session = lock(&self.session);
+            let mut session = self.session.lock();
             session.send_close_notify();
             take_records(&mut session, &mut self.records)?;
         }

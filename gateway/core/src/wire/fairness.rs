@@ -4,9 +4,10 @@
 use std::os::fd::RawFd;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -107,7 +108,7 @@ impl Default for Scheduler {
 
 impl Scheduler {
     pub fn is_under_load(&self) -> bool {
-        self.load.lock().unwrap_or_else(PoisonError::into_inner).is_busy(Instant::now())
+        self.load.lock().is_busy(Instant::now())
     }
 
     /// `latency` records when responses are written.
@@ -246,7 +247,7 @@ impl Fairness {
     pub(super) fn awaits_response(&self) -> bool {
         // A response is queued before its request stops being pending.
         let has_response = |it: Arc<Outbox>| it.pending_count() > 0 || it.waiting_bytes() > 0;
-        self.state().stage == Stage::Handling
+        self.state.lock().stage == Stage::Handling
             || self.outbox.get().and_then(Weak::upgrade).is_some_and(has_response)
     }
 
@@ -263,15 +264,10 @@ impl Fairness {
         self.resets_on_close.load(Ordering::Relaxed)
     }
 
-    #[inline]
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records that there is nothing to read. Returns the deadline of a request head that has begun.
     #[inline]
     pub fn on_idle(&self) -> Option<Instant> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.busy_since = None;
         match state.stage {
             Stage::Receiving(since) => return Some(since + self.receive_timeout),
@@ -285,7 +281,7 @@ impl Fairness {
     /// input.
     #[must_use]
     pub fn on_read(&self, bytes: usize, now: Instant) -> bool {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.busy_since.get_or_insert(now);
         if state.stage == Stage::Idle && bytes > 0 {
             state.stage = Stage::Receiving(now);
@@ -297,23 +293,23 @@ impl Fairness {
     /// Whether it has used up its time slice.
     #[inline]
     pub fn is_slice_over(&self) -> bool {
-        self.state().busy_since.is_some_and(|since| since.elapsed() > TIME_SLICE)
+        self.state.lock().busy_since.is_some_and(|since| since.elapsed() > TIME_SLICE)
     }
 
     /// Records a batch of requests of this connection. Returns whether the gateway is under load.
     #[inline]
     pub fn record_requests(&self, connection: u64, requests: usize, now: Instant) -> bool {
         self.scheduler.activity.record(requests as u64);
-        let mut load = self.scheduler.load.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut load = self.scheduler.load.lock();
         let load_ends = load.record(connection, requests, now);
-        self.state().load_ends = load_ends;
+        self.state.lock().load_ends = load_ends;
         load_ends.is_some()
     }
 
     /// The end of the load under which this connection sent a request, if it lasts.
     #[inline]
     pub fn load_ends(&self, now: Instant) -> Option<Instant> {
-        self.state().load_ends.filter(|end| now < *end)
+        self.state.lock().load_ends.filter(|end| now < *end)
     }
 
     /// Returns `true` if the events in the outbox wait for the next response, so there is nothing to write
@@ -325,7 +321,7 @@ impl Fairness {
 
     /// Begins a new time slice.
     pub fn begin(&self) {
-        self.state().busy_since = Some(Instant::now());
+        self.state.lock().busy_since = Some(Instant::now());
     }
 
     /// Yields if the time slice is used up.
@@ -346,7 +342,7 @@ impl Fairness {
 
     /// Records that a request head of this many bytes was parsed.
     pub fn on_request_head(&self, bytes: usize) {
-        self.state().stage = Stage::Handling;
+        self.state.lock().stage = Stage::Handling;
         self.scheduler.activity.record(1);
         self.on_parsed(bytes);
     }
@@ -359,13 +355,13 @@ impl Fairness {
 
     /// Records that the response is ready. The request's timing ends when the response is written.
     pub fn on_response(&self, measured: Option<RequestTiming>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         (state.stage, state.measured) = (Stage::Idle, measured);
     }
 
     /// Records that all output was written.
     pub fn written(&self) {
-        let measured = self.state().measured.take();
+        let measured = self.state.lock().measured.take();
         self.latency().written(measured.into_iter());
     }
 
@@ -376,7 +372,7 @@ impl Fairness {
 
     /// Records the upgrade to a WebSocket, or the start of a FIX connection.
     pub fn on_upgrade(&self) {
-        self.state().stage = Stage::Upgraded;
+        self.state.lock().stage = Stage::Upgraded;
         let _ = self.unread.set(0);
     }
 
@@ -395,7 +391,7 @@ impl Fairness {
 
     /// Records a valid or a faulty request. Returns a reason if the connection must be closed.
     pub fn record_validity(&self, fault: Option<Fault>, now: Instant) -> Option<Close> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         match fault {
             None => {
                 state.invalid_count = 0;
@@ -418,7 +414,7 @@ impl Fairness {
 impl Requester for Fairness {
     fn has_pending_request(&self) -> bool {
         let is_pending = |it: Arc<Outbox>| it.pending_count() > 0 || it.is_reading_paused();
-        self.state().stage == Stage::Handling
+        self.state.lock().stage == Stage::Handling
             || self.outbox.get().and_then(Weak::upgrade).is_some_and(is_pending)
     }
 }
@@ -479,13 +475,13 @@ mod tests {
             tokio::spawn(async move {
                 for _ in 0..4 {
                     fairness.yield_now().await;
-                    worked.lock().unwrap().push(number);
+                    worked.lock().push(number);
                 }
             })
         });
         for task in tasks.collect::<Vec<_>>() {
             task.await.unwrap();
         }
-        assert_eq!(*worked.lock().unwrap(), [0, 1, 2, 0, 1, 2, 0, 1, 2, 0, 1, 2]);
+        assert_eq!(*worked.lock(), [0, 1, 2, 0, 1, 2, 0, 1, 2, 0, 1, 2]);
     }
 }

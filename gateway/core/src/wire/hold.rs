@@ -8,9 +8,10 @@ use std::collections::VecDeque;
 use std::io;
 use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use platform::linux::{precise_timer, set_timer};
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
@@ -46,10 +47,6 @@ impl HoldTimer {
         })
     }
 
-    fn lock(&self) -> MutexGuard<'_, Held> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns `true` if the outbox has only events and they are held. It becomes ready again with a response
     /// or at the deadline.
     pub(super) fn hold(&self, outbox: &Arc<Outbox>, now: Instant) -> bool {
@@ -61,7 +58,7 @@ impl HoldTimer {
             Hold::Rejected => false,
             Hold::Continued => true,
             Hold::Began => {
-                let mut held = self.lock();
+                let mut held = self.held.lock();
                 // Otherwise the timer is set for an earlier one.
                 let is_set = !held.is_empty() || self.set(deadline).is_ok();
                 held.extend(is_set.then(|| (deadline, Arc::downgrade(outbox))));
@@ -89,7 +86,7 @@ impl HoldTimer {
 
     /// Ends the holds with a deadline up to `limit`, and sets the timer for the next one that still lasts.
     fn release(&self, limit: Instant) -> io::Result<()> {
-        let mut held = self.lock();
+        let mut held = self.held.lock();
         while let Some((deadline, outbox)) = held.front() {
             match outbox.upgrade().filter(|outbox| outbox.is_held_until(*deadline)) {
                 Some(_) if *deadline > limit => return self.set(*deadline),

@@ -1,11 +1,12 @@
 //! The outgoing messages of one session: their header, their numbers and their queue.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use fix::time::Precision;
 use fix::{Fields, Header, Message, RejectReason, msg_type, tag};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{Close, Outbox};
+use parking_lot::Mutex;
 use protocol::{MILLISECOND_NS, SECOND_NS, Stamp};
 use sbe::template::fix as template;
 use sbe::{Writer, frame, tag_value};
@@ -100,7 +101,7 @@ impl Sender {
         mut text: impl FnMut(&mut Fields<'_>),
         sbe: impl FnOnce(&mut Vec<u8>, bool),
     ) {
-        let state = &mut *self.state();
+        let state = &mut *self.0.state.lock();
         self.0.outbox.push_framed(false, None, |out| match state.encoding {
             Encoding::Text => self.write(state, now, out, msg_type::EXECUTION_REPORT, &mut text),
             Encoding::Sbe { is_mini, .. } => {
@@ -123,18 +124,18 @@ impl Sender {
 
     /// Ends the connection without a Logout.
     pub(super) fn close(&self, reason: &str) {
-        self.state().end_reason.get_or_insert_with(|| reason.to_owned());
+        self.0.state.lock().end_reason.get_or_insert_with(|| reason.to_owned());
         self.0.outbox.close(Close::LoggedOut);
     }
 
     /// Returns the client's SenderCompID, and why the session has ended the connection, if it has.
     pub(super) fn end(&self) -> (String, Option<String>) {
-        let state = self.state();
+        let state = self.0.state.lock();
         (state.client_comp_id.clone(), state.end_reason.clone())
     }
 
     fn queue(&self, msg_type: &str, is_urgent: bool, body: &mut dyn FnMut(&mut Fields<'_>)) {
-        let mut state = self.state();
+        let mut state = self.0.state.lock();
         self.0.outbox.push_framed(is_urgent, None, |out| {
             self.write(&mut state, machine_time(), out, msg_type, body)
         });
@@ -198,11 +199,11 @@ impl Sender {
     }
 
     pub(super) fn encoding(&self) -> Encoding {
-        self.state().encoding
+        self.0.state.lock().encoding
     }
 
     pub(super) fn set_encoding(&self, encoding: Encoding) {
-        self.state().encoding = encoding;
+        self.0.state.lock().encoding = encoding;
     }
 
     pub fn outbox(&self) -> &Arc<Outbox> {
@@ -210,19 +211,15 @@ impl Sender {
     }
 
     pub(super) fn last_number(&self) -> u32 {
-        self.state().last_number
+        self.0.state.lock().last_number
     }
 
     pub(super) fn set_client_comp_id(&self, comp_id: &str) {
-        comp_id.clone_into(&mut self.state().client_comp_id);
+        comp_id.clone_into(&mut self.0.state.lock().client_comp_id);
     }
 
     pub(super) fn last_sent(&self) -> Instant {
-        self.state().last_sent
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.state.lock().last_sent
     }
 }
 
@@ -231,14 +228,14 @@ impl market_data::Sender for Sender {
         if matches!(msg_type, msg_type::REJECT | msg_type::MARKET_DATA_REQUEST_REJECT) {
             self.0.counts.rejects.increment();
         }
-        let mut state = self.state();
+        let mut state = self.0.state.lock();
         self.0.outbox.publish_framed(wake_list, |out| {
             self.write(&mut state, machine_time(), out, msg_type, &mut body)
         });
     }
 
     fn send_sbe(&self, template: u16, block_length: u16, body: &[u8], wake_list: &mut WakeList) {
-        let mut state = self.state();
+        let mut state = self.0.state.lock();
         self.0.outbox.publish_framed(wake_list, |out| {
             self.write_sbe(&mut state, machine_time(), out, |out| {
                 frame::begin(out, template, block_length);

@@ -1,14 +1,15 @@
 //! The drill's ITCH receiver, and the comparison of what it got with what each node has.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use itch::mold::{Header, PACKET_BYTES_MAX};
 use itch::receiver::{Addresses, Delivery, Listener, join};
+use parking_lot::{Mutex, MutexGuard};
 use protocol::Side;
 
 use super::market::{Depth, LEVELS_MAX};
@@ -34,7 +35,7 @@ pub(super) struct SharedRecord(Arc<Mutex<Record>>);
 
 impl SharedRecord {
     pub(super) fn lock(&self) -> MutexGuard<'_, Record> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 
