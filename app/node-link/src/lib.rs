@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
 use bus::{Bus, EventReader, FeedReader, Slot};
 use gateway_core::state::link::{EventCallback, FeedCallback};
@@ -267,8 +267,7 @@ impl FeedLink for FeedLog {
 
 /// The wall clock, which log time follows.
 pub fn now() -> Stamp {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Stamp(u64::try_from(since.as_nanos()).unwrap_or(u64::MAX))
+    Stamp(platform::now_ns())
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Reads the books of other venues from the feed log of a data folder.
 
 use std::path::Path;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow, bail, ensure};
 use bus::FeedReader;
@@ -53,9 +53,9 @@ impl Feed {
     }
 
     fn read_current_state(&mut self, data: &Path) -> Result<()> {
-        let polled = self
-            .reader
-            .poll(now_ns(), usize::MAX, |event, stamp| self.feeds.apply(event, stamp, |_| {}));
+        let polled = self.reader.poll(platform::now_ns(), usize::MAX, |event, stamp| {
+            self.feeds.apply(event, stamp, |_| {})
+        });
         self.check_log()?;
         (self.is_live, self.recorded_time) = (polled.is_live, polled.recorded_time);
         ensure!(
@@ -81,7 +81,7 @@ impl Feed {
 
     /// The system time, or that of a recording as of the last poll.
     pub fn time(&self) -> Stamp {
-        self.recorded_time.unwrap_or_else(|| Stamp(now_ns()))
+        self.recorded_time.unwrap_or_else(|| Stamp(platform::now_ns()))
     }
 
     /// The chosen sources, as of the last poll.
@@ -102,7 +102,7 @@ impl Feed {
         if !std::mem::replace(&mut self.has_delivered, true) {
             feeds.sources().for_each(|it| deliver(it, self.is_live));
         }
-        let polled = reader.poll(now_ns(), RECORDS_PER_POLL, |event, stamp| {
+        let polled = reader.poll(platform::now_ns(), RECORDS_PER_POLL, |event, stamp| {
             self.is_live = true;
             feeds.apply(event, stamp, |it| deliver(it, true));
         });
@@ -124,8 +124,4 @@ impl Feed {
 fn is_chosen(names: &[String], source: &FeedSource) -> bool {
     let name = source.name();
     names.is_empty() || names.iter().any(|it| it.eq_ignore_ascii_case(&name))
-}
-
-fn now_ns() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_nanos() as u64)
 }

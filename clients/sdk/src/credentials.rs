@@ -2,7 +2,6 @@
 //! by name and joined with `&` (web-socket-api.md, "SIGNED request example (HMAC)").
 
 use std::fmt;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use protocol::hex;
 use ring::hmac;
@@ -61,8 +60,7 @@ pub fn unix_ms() -> u64 {
 
 /// Microseconds since 1970.
 pub fn unix_us() -> u64 {
-    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX)
+    platform::now_ns() / 1_000
 }
 
 #[cfg(test)]

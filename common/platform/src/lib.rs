@@ -27,6 +27,7 @@ pub mod virtual_clock;
 pub mod wake;
 
 pub use system::{
-    boot_id, check_choice, closed_by_peer, is_portable, load_average, require_linux, shared_memory,
+    boot_id, check_choice, closed_by_peer, is_portable, load_average, now_ns, require_linux,
+    shared_memory,
 };
 pub use temporary::memory_folder;

@@ -63,6 +63,12 @@ pub fn closed_by_peer(sockets: impl Iterator<Item = RawFd>) -> Vec<RawFd> {
     polled.iter().filter(|socket| socket.revents & CLOSED != 0).map(|socket| socket.fd).collect()
 }
 
+/// The wall clock, in nanoseconds since 1970.
+pub fn now_ns() -> u64 {
+    let elapsed = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
+    u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX)
+}
+
 /// Returns the id of this boot of the machine, or 0 if the system provides none.
 pub fn boot_id() -> u128 {
     let digits =

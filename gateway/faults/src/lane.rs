@@ -1,7 +1,6 @@
 //! Lanes: extra ports that each stand for one client's address, and the record of their traffic.
 
 use std::collections::VecDeque;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use gateway_core::json::{Json, TimeUnit};
 use parking_lot::Mutex;
@@ -16,8 +15,7 @@ const PAGE_ENTRIES_MAX: usize = 10_000;
 
 /// Returns the system time in Unix milliseconds.
 pub(crate) fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+    platform::now_ns() / protocol::MILLISECOND_NS
 }
 
 protocol::text_enum! {

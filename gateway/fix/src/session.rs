@@ -1,7 +1,6 @@
 //! The interface between a connection and its session, which is a state machine without I/O.
 
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use fix::Message;
 use fix::frame::FrameError;
@@ -61,7 +60,7 @@ pub(crate) const STOP_HEADLINE: &str = "Your connection is about to be closed. P
 
 /// SendingTime is the machine's time also in a recorded market, because FIX engines compare it with their clock.
 pub(crate) fn machine_time() -> Stamp {
-    Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_nanos() as u64))
+    Stamp(platform::now_ns())
 }
 
 /// A session has not handled a message. It must get it again, once it reads and is on the thread that it asks for.

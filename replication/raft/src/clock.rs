@@ -4,7 +4,7 @@
 use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
 /// The wall clock and the monotonic clock at one instant, in nanoseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub struct SystemClock {
 
 impl Default for SystemClock {
     fn default() -> SystemClock {
-        let last_reading = ClockReading { wall: wall(), monotonic: 0 };
+        let last_reading = ClockReading { wall: platform::now_ns(), monotonic: 0 };
         SystemClock { start: Instant::now(), last_reading: Cell::new(last_reading) }
     }
 }
@@ -53,7 +53,7 @@ impl Clock for SystemClock {
         if passed < WALL_PERIOD_NS {
             return ClockReading { wall: last_reading.wall + passed, monotonic };
         }
-        let now = ClockReading { wall: wall(), monotonic };
+        let now = ClockReading { wall: platform::now_ns(), monotonic };
         self.last_reading.set(now);
         now
     }
@@ -96,10 +96,6 @@ impl Clock for VirtualClock {
         let now = self.now.load(Ordering::Relaxed);
         ClockReading { wall: now, monotonic: now }
     }
-}
-
-fn wall() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos() as u64
 }
 
 /// A wall clock that differs by more is reported.

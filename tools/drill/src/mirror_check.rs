@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::thread;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use mock_venue::{Api, Book, Market, MockVenue, STEP_NS, ServerOptions};
@@ -37,7 +37,7 @@ pub(super) struct MirrorCheck {
 }
 
 fn current_step() -> u64 {
-    UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos() as u64 / STEP_NS
+    platform::now_ns() / STEP_NS
 }
 
 impl MirrorCheck {

@@ -120,9 +120,7 @@ impl RequestLog {
         let problems = Problems::new(options.warns_of_problems);
         let state = Mutex::new(State { problems, ..State::default() });
         let flags = StartFlags::of(options);
-        let began = Stamp(
-            SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos() as u64,
-        );
+        let began = Stamp(platform::now_ns());
         options.logs_requests.then(|| Arc::new(RequestLog { state, began, flags }))
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 use std::thread::{self, Scope, ScopedJoinHandle};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use bus::EventReader;
@@ -192,8 +192,7 @@ impl<'a, 'scope> Feed<'a, 'scope> {
     /// Begins a session whose name was never used, because sent messages may be missing from the log.
     fn begin_new_session(&mut self, state: &mut FeedState) -> Result<()> {
         let last = self.translation.last;
-        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let name = session_name(self.translation.log, mix(last.events_hash, now.as_nanos() as u64));
+        let name = session_name(self.translation.log, mix(last.events_hash, platform::now_ns()));
         state.messages = Default::default();
         state.translator.begin_session(
             name,

@@ -2,7 +2,7 @@
 //! The same log must give the same state on every node. If it does not, a node is faulty, and that is logged.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use replication::NodeId;
 use store::{Error, Fields};
@@ -69,11 +69,6 @@ fn read(message: &[u8], clock: u64) -> Option<Health> {
     })
 }
 
-fn wall() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_nanos()).unwrap_or(u64::MAX)
-}
-
 /// The newest command for which both nodes have a state hash, and whether the hashes are equal.
 fn compare(ours: &VecDeque<StateHash>, theirs: &[StateHash]) -> Option<(u64, bool)> {
     let both = theirs.iter().filter_map(|(sequence, hash)| {
@@ -125,7 +120,7 @@ impl HealthExchange {
         }
         let ours = self.cluster_status.try_lock_hashes()?;
         self.due = now + PERIOD;
-        Some(put(wall(), self.cluster_status.venue(), span, ours.iter().copied()))
+        Some(put(platform::now_ns(), self.cluster_status.venue(), span, ours.iter().copied()))
     }
 
     /// Handles a health report. Returns false for any other message.
@@ -137,7 +132,7 @@ impl HealthExchange {
         message: &[u8],
         clocks: &mut Clocks,
     ) -> Result<bool, Error> {
-        let own = wall();
+        let own = platform::now_ns();
         let Some(mut health) = read(message, own) else { return Ok(false) };
         if self.polled_at.elapsed() <= PAUSE_MAX {
             clocks.note(from, own.saturating_add_signed(health.clock_offset), Instant::now());
