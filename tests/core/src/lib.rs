@@ -33,6 +33,3 @@ mod power;
 mod retention;
 #[cfg(test)]
 mod story;
-
-#[cfg(test)]
-use libc as _;

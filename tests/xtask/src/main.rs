@@ -145,8 +145,7 @@ fn build_release(root: &Path) -> Result<PathBuf> {
     Ok(target_folder(root).join("release/outcry"))
 }
 
-/// The benchmarks run the `outcry` beside their executable. Built separately, the two would enable different
-/// features, and most crates would be compiled twice.
+/// The benchmarks run the `outcry` beside their executable.
 fn run_bench(root: &Path, arguments: &[&str]) -> Result<()> {
     call(cargo(root).args(["build", "--release", "-p", "outcry", "-p", "bench"]))?;
     let built = target_folder(root).join("release");

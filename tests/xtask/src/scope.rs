@@ -88,6 +88,14 @@ mod tests {
     }
 
     #[test]
+    fn the_benchmarks_measure_the_program_of_a_plain_build() {
+        let edges = "--edges=normal,no-proc-macro";
+        let program = packages(&["-p", "outcry", edges]);
+        let measured = packages(&["-p", "outcry", "-p", "bench", edges]);
+        assert_eq!(&program - &measured, BTreeSet::new());
+    }
+
+    #[test]
     fn plain_cargo_test_has_the_features_of_the_workspace() {
         assert_eq!(with_other_features(&[]), BTreeSet::new());
     }

@@ -4,9 +4,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Instant;
 
-use gateway_core::testing::wire::client_frame;
 use tungstenite::client::IntoClientRequest;
-use websocket::frame::split_frame;
+use websocket::frame::{push_masked, split_frame};
 
 use super::exchange::TIMEOUT;
 use crate::Result;
@@ -19,7 +18,9 @@ const BINARY_FRAME: u8 = 0x82;
 
 /// Returns a client's WebSocket frame.
 pub(super) fn text_frame(text: &[u8]) -> Vec<u8> {
-    client_frame(TEXT_FRAME, text, [1, 2, 3, 4])
+    let mut frame = Vec::new();
+    push_masked(&mut frame, TEXT_FRAME, text, [1, 2, 3, 4]);
+    frame
 }
 
 /// A socket, and the received bytes that are not read yet.
