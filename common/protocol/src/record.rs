@@ -431,6 +431,7 @@ macro_rules! record_sum {
             }
 
             /// Whether [`Self::decode`] would succeed.
+            #[inline]
             pub fn check(view: &crate::record::RecordView<'_>) -> bool {
                 match view.kind {
                     $(<$name as crate::record::Record>::KIND => view.decode::<$name>().is_ok(),)*
@@ -439,6 +440,8 @@ macro_rules! record_sum {
             }
 
             /// The same as [`Self::decode`], checked and read by rkyv.
+            // Inline, so that it is compiled in `inspect`, for which few crates wait.
+            #[inline]
             pub fn decode_by_rkyv(view: &crate::record::RecordView<'_>) -> Result<$sum, crate::record::RecordError> {
                 match view.kind {
                     $(<$name as crate::record::Record>::KIND => {

@@ -1,6 +1,7 @@
 //! The server that responds on the gateway's port while the gateway cannot: during a start, and while its
 //! thread waits for a disk that hangs. It runs on a thread of its own, and never touches the disk.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -103,7 +104,12 @@ impl Fallback {
         }
     }
 
-    async fn serve(self: &Arc<Self>, listener: TcpListener, until: watch::Receiver<bool>) {
+    /// The future is boxed, or the crate that awaits it would compile the server and the admin API again.
+    fn serve(
+        self: &Arc<Self>,
+        listener: TcpListener,
+        until: watch::Receiver<bool>,
+    ) -> Pin<Box<dyn Future<Output = ()>>> {
         let app = Router::new()
             .route("/healthz", get(healthy))
             .route("/readyz", get(not_ready))
@@ -113,8 +119,10 @@ impl Fallback {
             .with_state(Arc::clone(self));
         let port = Port::new(listener, &self.0.lock().options, &Arc::default(), Threads::current());
         let drain_watch = port.drain_watch();
-        accept(port, App::new(app, None), HEADERS_BYTES_MAX, until, LAST_REQUESTS_TIME).await;
-        wait_while(DRAIN, || !drain_watch.is_drained()).await;
+        Box::pin(async move {
+            accept(port, App::new(app, None), HEADERS_BYTES_MAX, until, LAST_REQUESTS_TIME).await;
+            wait_while(DRAIN, || !drain_watch.is_drained()).await;
+        })
     }
 
     fn unavailable(&self) -> Response {
