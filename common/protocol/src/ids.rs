@@ -67,7 +67,7 @@ id! {
     OrderListId(u64)
 }
 id! {
-    /// A trade; counts per instrument, without gaps.
+    /// A trade; counts per instrument. A command can skip ids.
     TradeId(u64)
 }
 id! {

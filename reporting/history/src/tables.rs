@@ -158,7 +158,7 @@ pub const TRADES: Table = Table {
     about: "A trade, as everybody may see it.",
     columns: &[
         SYMBOL,
-        integer("trade_id", "counts by symbol, without gaps"),
+        integer("trade_id", "increases for each symbol, and may have gaps"),
         integer("aggregate_trade_id", "one for trades in a row of one taker at one price"),
         number("price", "of one unit of the base asset"),
         number("quantity", "of the base asset"),
