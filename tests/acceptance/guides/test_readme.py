@@ -49,8 +49,8 @@ def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factor
         assert paste(SECOND_TERMINAL + BOT) == block(PAGE, "text", "bot")
         first_key = exchange.env["KEY_A"]
         # The full load would leave no CPU for the tests that run beside this one.
-        drill = DRILL if IS_SOAK else DRILL.replace("43000", "1000")
-        assert_printed(re.sub(r" +\d+\.\d|; the load.*", "…", block(PAGE, "text", "drill")), paste(drill))
+        drill = DRILL if IS_SOAK else DRILL.replace("5000", "1000")
+        assert_printed(re.sub(r" +…", "…", block(PAGE, "text", "drill")), paste(drill))
     with (
         demo(binary, tmp_path_factory.mktemp("source")) as source,
         mock_venue() as bitget,
