@@ -327,7 +327,7 @@ fn spread(bid: &str, ask: &str) -> String {
     let price = |text: &str| Price::parse(text).ok().filter(|price| price.0 > 0);
     let both = price(bid).zip(price(ask));
     both.map_or_else(String::new, |(bid, ask)| {
-        decimal(&Amount(i128::from(ask.0) - i128::from(bid.0)).to_string())
+        decimal(Amount(i128::from(ask.0) - i128::from(bid.0)))
     })
 }
 
