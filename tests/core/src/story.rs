@@ -9,6 +9,7 @@ use cli_support::Signals;
 use cli_support::escape::EscapingWriter;
 use engine::{Engine, RULES_VERSION};
 use inspect::replay::{Outcome, outcome_of, replay_as_story};
+use model::{Model, golden};
 use node::NodeOptions;
 use protocol::command::*;
 use protocol::instrument::InstrumentDefinition;
@@ -16,7 +17,6 @@ use protocol::text::is_hidden;
 use protocol::*;
 use random_log::{RandomLog, Shape, slots};
 use replication::Durability;
-use rule_tests::{Model, golden};
 use simulation::Lockstep;
 use story::{SlotTracker, Step, Story, StoryParser, StoryRecorder};
 

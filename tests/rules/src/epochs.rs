@@ -1,11 +1,10 @@
 //! Fences and promotions at random points of random markets (docs/internals/rules-venue.md §34).
 
+use model::Pair;
 use protocol::epoch::{Fence, Promote, PromotionCause};
 use protocol::random::Random;
 use protocol::{Command, Envelope, Event, RejectReason, Stamp};
 use random_log::{RandomLog, Shape, slots};
-
-use crate::pair::Pair;
 
 const SHAPE: Shape = Shape { instruments: 3, accounts: 6, open_orders: 80, bad_per_mille: 10 };
 /// The venue is set up by then.

@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use engine::Engine;
+use model::Pair;
 use protocol::futures::OrderSource;
 use protocol::futures::*;
 use protocol::*;
 use random_log::{RandomLog, Shape, slots};
 use story::{Story, StoryParser};
-
-use crate::pair::Pair;
 
 /// With two instruments, one contract has a spot book as its index.
 const SHAPES: [Shape; 3] = [

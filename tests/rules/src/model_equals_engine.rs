@@ -1,8 +1,7 @@
 //! Random markets through the engine and through the naive model: equal events, command by command.
 
-use crate::model::Model;
-use crate::pair::Pair;
 use engine::Engine;
+use model::{Model, Pair};
 use protocol::*;
 use random_log::{RandomLog, Shape, slots};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -142,7 +141,7 @@ mod random_markets {
                 step
             })
             .collect();
-        crate::golden::check(&story(&steps));
+        model::golden::check(&story(&steps));
     }
 
     /// Otherwise equal events would prove little.

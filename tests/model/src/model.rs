@@ -15,7 +15,7 @@ mod filters;
 mod fix;
 mod futures;
 mod futures_state;
-mod limits;
+pub mod limits;
 mod listing;
 mod lists;
 mod matching;

@@ -8,15 +8,15 @@ use protocol::*;
 use crate::model::Model;
 
 /// The engine and the model, side by side.
-pub(crate) struct Pair {
-    pub(crate) engine: Engine,
+pub struct Pair {
+    pub engine: Engine,
     model: Model,
     sequence: Sequence,
 }
 
 /// A command for which the engine and the model emitted different events.
 #[derive(Debug)]
-pub(crate) struct Difference {
+pub struct Difference {
     sequence: Sequence,
     command: Command,
     engine: Vec<Event>,
@@ -54,21 +54,26 @@ fn is_same(engine: &Event, model: &Event) -> bool {
     }
 }
 
+impl Default for Pair {
+    fn default() -> Pair {
+        Pair::new()
+    }
+}
+
 impl Pair {
-    pub(crate) fn new() -> Pair {
+    pub fn new() -> Pair {
         Pair { engine: Engine::new(), model: Model::new(), sequence: Sequence(0) }
     }
 
     /// Asserts that both agree on the balances of the venue's own account.
-    #[cfg(test)]
-    pub(crate) fn check_venue_balances(&self) {
+    pub fn check_venue_balances(&self) {
         for (asset, free) in self.model.venue_balances() {
             assert_eq!(self.engine.balance(AccountId::VENUE, asset).0, free, "asset {asset}");
         }
     }
 
     /// Applies the next command to both and returns the engine's events.
-    pub(crate) fn apply(
+    pub fn apply(
         &mut self,
         stamp: Stamp,
         command: &Command,
