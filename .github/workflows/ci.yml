@@ -12,7 +12,7 @@ permissions:
 env:
   # Pinned here and not in rust-toolchain.toml, which would break machines that cannot download a toolchain.
   RUSTUP_TOOLCHAIN: 1.95.0
-  # GitHub promises a disk of 14 GB, and the state of incremental builds would take half of it.
+  # GitHub promises a disk of 14 GB, which leaves no room for the state of incremental builds.
   CARGO_INCREMENTAL: 0
   # This leaves room for a new build beside the cached one, and for 4 GB of tools and clients.
   OUTCRY_CI_TARGET_MB: 4000

@@ -10,7 +10,7 @@ permissions:
 
 env:
   RUSTUP_TOOLCHAIN: 1.95.0
-  # GitHub promises a disk of 14 GB, and the state of incremental builds would take half of it.
+  # GitHub promises a disk of 14 GB, which leaves no room for the state of incremental builds.
   CARGO_INCREMENTAL: 0
 
 jobs:
