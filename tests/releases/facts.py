@@ -15,28 +15,28 @@ STOP_FIELDS = ["algoId", "clientAlgoId", "orderType", "triggerPrice", "quantity"
 FILL_FIELDS = ["id", "orderId", "side", "price", "qty", "realizedPnl", "commission", "time"]
 
 
-def read_facts(base_url: str, env: Mapping[str, str], with_futures: bool = True) -> dict[str, Any]:
-    """`env` holds the variables of demo.env."""
+def read_facts(base_url: str, env: Mapping[str, str], with_futures: bool = True, symbol: str = SYMBOL) -> dict[str, Any]:
+    """`env` holds the variables of demo.env or exchange.env."""
     public = Rest(base_url)
     facts = {
-        f"depth {SYMBOL}": public.call("GET", "/api/v3/depth", symbol=SYMBOL),
-        f"trades {SYMBOL}": public.call("GET", "/api/v3/trades", symbol=SYMBOL),
+        f"depth {symbol}": public.call("GET", "/api/v3/depth", symbol=symbol),
+        f"trades {symbol}": public.call("GET", "/api/v3/trades", symbol=symbol),
         "symbols": sorted(row["symbol"] for row in public.call("GET", "/api/v3/exchangeInfo")["symbols"]),
     }
     for name in ["A", "B"]:
         account = Rest(base_url, env[f"KEY_{name}"], env[f"SECRET_{name}"])
-        of_account = spot_facts(account) | (futures_facts(account) if with_futures else {})
+        of_account = spot_facts(account, symbol) | (futures_facts(account) if with_futures else {})
         facts |= {f"{key} {name}": value for key, value in of_account.items()}
     return facts
 
 
-def spot_facts(account: Rest) -> dict[str, Any]:
+def spot_facts(account: Rest, symbol: str) -> dict[str, Any]:
     balances = account.call("GET", "/api/v3/account")["balances"]
     return {
         "account": sorted([row["asset"], row["free"], row["locked"]] for row in balances),
         "open": sorted(account.call("GET", "/api/v3/openOrders"), key=lambda order: order["clientOrderId"]),
-        f"all {SYMBOL}": account.call("GET", "/api/v3/allOrders", symbol=SYMBOL),
-        f"fills {SYMBOL}": account.call("GET", "/api/v3/myTrades", symbol=SYMBOL),
+        f"all {symbol}": account.call("GET", "/api/v3/allOrders", symbol=symbol),
+        f"fills {symbol}": account.call("GET", "/api/v3/myTrades", symbol=symbol),
         "lists": account.call("GET", "/api/v3/allOrderList"),
     }
 

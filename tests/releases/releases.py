@@ -7,7 +7,7 @@ from support.paths import ROOT
 
 EXTERNAL_CHECK = ROOT.parent / "shared/release/check.py"
 FOLDER = Path(__file__).parent
-RELEASES = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7"]
+RELEASES = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"]
 
 
 def since(first: str) -> list[str]:

@@ -5,7 +5,7 @@ import json
 import pytest
 from facts import read_facts
 from releases import FOLDER, RELEASES, read, since, unpack
-from support.exchange import launch
+from support.exchange import launch, serve
 from support.rest import Rest
 from support.wait import until
 
@@ -39,6 +39,13 @@ def test_each_node_of_a_cluster_has_the_stored_state(binary, tmp_path, release):
             assert_stored_state(release, "cluster", cluster.env[f"BASE_HTTP_{node}"], cluster.env)
 
 
+@pytest.mark.parametrize("release", since("0.8"))
+def test_a_stock_exchange_has_the_stored_state(binary, tmp_path, release):
+    data = unpack(release, "stocks", tmp_path)
+    with serve(binary, data, "--config", data / "stocks.toml", "--set", "fix.order_entry=127.0.0.1:0") as exchange:
+        assert_stored_state(release, "stocks", exchange.env["BASE_HTTP"], exchange.env)
+
+
 @pytest.mark.parametrize(("release", "name"), LOGS)
 def test_a_log_replays_to_the_same_hashes_and_verifies(outcry, tmp_path, release, name):
     data = unpack(release, name, tmp_path)
@@ -57,7 +64,10 @@ def test_bundles_backups_market_files_and_history_databases_open(outcry, tmp_pat
 
 def assert_stored_state(release, name, base_url, env):
     until(lambda: Rest(base_url).request("GET", "/readyz").status == 200, f"{base_url} to be ready")
-    actual = read_facts(base_url, env, with_futures=release in since("0.3"))
+    if name == "stocks":
+        actual = read_facts(base_url, env, with_futures=False, symbol="STK001")
+    else:
+        actual = read_facts(base_url, env, with_futures=release in since("0.3"))
     for key, expected in json.loads(read(release, f"{name}.facts.json")).items():
         if key == "symbols" or key.startswith("account "):
             # The demo of a later version may have more symbols and assets.

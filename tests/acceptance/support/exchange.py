@@ -28,8 +28,9 @@ class Exchange:
 
     @property
     def env(self) -> dict[str, str]:
-        """The variables of demo.env. Only a demo has them."""
-        return dict(word.split("=", 1) for word in shlex.split((self.data / "demo.env").read_text()))
+        """The variables of demo.env, or of exchange.env if this is no demo."""
+        name = "demo.env" if (self.data / "demo.env").exists() else "exchange.env"
+        return dict(word.split("=", 1) for word in shlex.split((self.data / name).read_text()))
 
     @property
     def ready(self) -> Any:
