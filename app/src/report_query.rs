@@ -87,7 +87,7 @@ impl From {
 enum Command {
     /// Summarize one day: volume, fees, best and worst fills, rejections
     Day {
-        /// UTC date, as in 2026-12-18, or `today` for the newest day of the log
+        /// Trading date or else UTC date, as in 2026-12-18, or `today` for the newest day of the log
         #[arg(value_parser = day_or_newest, default_value = "today")]
         day: DayOrNewest,
         /// Show only this account's orders, fills and fees, and add its profit and loss

@@ -11,7 +11,6 @@ use protocol::event::{BalanceChanged, BookChanged, OrderAcceptedWithTerms, Order
 use protocol::instrument::Symbol;
 use protocol::{
     Event, ExecutionId, InstrumentId, LevelQuantity, OrderStatus, Quantity, Side, Stamp,
-    TimeInForce,
 };
 use store::SnapshotFacts;
 
@@ -78,6 +77,7 @@ fn order(open: &OpenOrder) -> Order {
     order.quantity = Quantity(open.remaining.0 + open.executed.0 + open.prevented.0);
     (order.executed, order.executed_quote) = (open.executed, open.executed_quote);
     order.prevented = open.prevented;
+    order.details = open.details.map(Box::new);
     // A working trailing order was triggered, so it has trailed the price.
     if open.is_trailing || (order.is_trailing() && !open.is_waiting) {
         // Older snapshots do not record when trailing began.
@@ -135,9 +135,8 @@ pub fn order_books(engine: &Engine) -> OrderBooks {
         let at = open.binary_search_by_key(&id, |it| it.order).ok()?;
         Some(restored(&open[at], Some(shown)))
     });
-    let may_rest = |it: &&OpenOrder| {
-        it.request.kind.is_limit() && it.request.time_in_force == TimeInForce::Gtc
-    };
+    let may_rest =
+        |it: &&OpenOrder| it.request.kind.is_limit() && it.request.time_in_force.may_rest();
     let waiting =
         open.iter().filter(|it| it.is_waiting).filter(may_rest).map(|it| restored(it, None));
     OrderBooks::restore(engine.last_sequence(), &venue, &collecting, resting.chain(waiting))

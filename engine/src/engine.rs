@@ -40,7 +40,7 @@ pub(crate) enum PriceStage {
 }
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 18;
+pub const RULES_VERSION: u32 = 19;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -398,7 +398,7 @@ impl Engine {
         match command {
             Command::CancelNamedOrder(cancel) => self.cancel_named_order(cancel, out),
             Command::CancelAllOrders(cancel) => self.cancel_all_orders(cancel, out),
-            Command::CancelReplace(replace) => self.cancel_replace(replace, out),
+            Command::CancelReplace(replace) => self.cancel_replace(replace, None, out),
             Command::AmendOrder(amend) => self.amend_order(amend, out),
             Command::NewOrder(_)
             | Command::CancelOrder(_)
@@ -429,6 +429,19 @@ impl Engine {
             Command::SetCalendar(set) => self.set_calendar(set, out),
             Command::SetTradingCalendar(set) => self.set_trading_calendar(set, out),
             Command::SetCommissionAsset(set) => self.set_commission_asset(set, out),
+            Command::SetTradingDays(set) => self.set_trading_days(set, out),
+            Command::EndTradingDay(end) => self.end_trading_day(end, out),
+            Command::SetPhase(set) => self.set_phase(set, out),
+            Command::LiftHalt(lift) => self.lift_halt(lift, out),
+            Command::NewOrderWithDetails(_) | Command::CancelReplaceWithDetails(_)
+                if self.rules < rules::RULES_TRADING_DAYS =>
+            {
+                Err(RejectReason::UnknownRules)
+            }
+            Command::NewOrderWithDetails(new) => self.new_order_with_details(new, out),
+            Command::CancelReplaceWithDetails(replace) => {
+                self.cancel_replace(&replace.plain, Some(&replace.details), out)
+            }
             Command::SetIdempotencyWindow(set) => self.set_idempotency_window(set, out),
             Command::NewOrderWithTerms(new) => self.new_order_with_terms(new, out),
             Command::NewOrderList(new) => self.new_order_list(new, out),
@@ -481,7 +494,7 @@ impl Engine {
             }
             Command::AlgoOrderWithOptions(new) => self.new_algo_order(new, out),
             Command::ModificationWithOptions(modify) => self.modify_contract_order(modify, out),
-            Command::RestoreOrder(restore) => self.restore_order(&restore.plain, out),
+            Command::RestoreOrder(restore) => self.restore_order(&restore.plain, None, out),
             Command::DeleveragePosition(command) => self.deleverage_position(command, out),
             Command::RestorePosition(restore) => self.restore_position(restore, out),
             Command::SkipOrderIds(skip) => self.skip_order_ids(skip.next, out),

@@ -5,7 +5,7 @@ use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Phase;
 use crate::order_manager::extra::Extra;
 use crate::order_manager::orders::Orders;
-use protocol::command::{OrderRequest, OrderTerms};
+use protocol::command::{OrderDetails, OrderRequest, OrderTerms};
 use protocol::futures::ContractTerms;
 use protocol::*;
 
@@ -24,11 +24,12 @@ pub struct OpenOrder {
     pub working: Stamp,
     /// The time at which it started trailing; 0 if it has not, or if an older build did not store it.
     pub trailing: Stamp,
-    /// It waits for its trigger or its list, so it is neither in the book nor in an auction.
+    /// It waits for its trigger, its list or the close, so it is neither in the book nor in an auction.
     pub is_waiting: bool,
     /// Trails the price, or waits for the first trade to do so.
     pub is_trailing: bool,
     pub terms: OrderTerms,
+    pub details: Option<OrderDetails>,
     /// Its list, if that is open; `NONE` otherwise.
     pub list: OrderListId,
     /// Waits for the working order of its list.
@@ -62,6 +63,7 @@ impl OpenOrder {
             is_waiting: !matches!(order.phase, Phase::Resting | Phase::Collected),
             is_trailing: order.phase == Phase::Trailing,
             terms: extra.map_or(OrderTerms::NONE, |extra| extra.terms),
+            details: orders.details(index).copied(),
             list: extra.map_or(OrderListId::NONE, |extra| extra.list),
             is_pending: order.phase == Phase::Pending,
             pegged_price: if is_pegged { order.price } else { Price::ZERO },

@@ -64,6 +64,7 @@ impl Item {
             Command::SetTradingRules(it) => Item::Trading(it.symbol),
             Command::SetCalendar(it) => Item::Calendar(it.symbol),
             Command::SetTradingCalendar(set) => Item::Calendar(set.symbol),
+            Command::SetTradingDays(set) => Item::Calendar(set.plain.symbol),
             Command::SetMirror(it) => Item::Mirror(it.symbol),
             Command::SetRiskLimits(it) => Item::Risk(it.account, it.symbol),
             Command::DefineInstrument(it) => Item::Filters(it.definition.symbol),

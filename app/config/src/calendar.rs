@@ -1,10 +1,11 @@
 //! Trading calendars: their parsing from the file, and their text in a plan.
 
 use gateway_core::calendar::{
-    DATE_ALLOWED, DAYS_ALLOWED, LOCAL_TIME_ALLOWED, ZONE_ALLOWED, calendar_of, days_text,
+    DATE_ALLOWED, DAYS_ALLOWED, LOCAL_TIME_ALLOWED, Schedule, ZONE_ALLOWED, calendar_of, days_text,
     parse_date, parse_days, parse_status, parse_time, set_closures, set_zone, settable_words,
     time_text,
 };
+use gateway_core::exchange_info::shape::{Kind, decimal_text};
 use protocol::calendar::{Closure, TradingCalendar};
 use protocol::command::{CALENDAR_ENTRIES_MAX, CalendarEntry};
 use protocol::date::day_text;
@@ -15,13 +16,17 @@ const ENTRIES_ALLOWED: &str =
     "a list of { days = \"mon-fri\", time = \"09:30:00\", status = \"TRADING\" }";
 const EARLY_CLOSES_ALLOWED: &str = "a list of { date = \"2027-11-26\", time = \"13:00\" }";
 
-/// Reads a list of entries in UTC, or a table with `entries`, `time_zone`, `holidays` and `early_closes`.
-pub(crate) fn read(item: &Item<'_, '_>) -> Result<TradingCalendar> {
-    let Ok(mut section) = item.section() else { return entries(item) };
+/// Reads a list of entries in UTC, or a table with `entries` and further keys.
+pub(crate) fn read(item: &Item<'_, '_>) -> Result<Schedule> {
+    let Ok(mut section) = item.section() else {
+        return Ok(Schedule::of(Some(&entries(item)?), None));
+    };
     let list = section.take("entries");
     let zone = section.take("time_zone");
     let holidays = section.take("holidays");
     let early_closes = section.take("early_closes");
+    let trading_days = section.take("trading_days");
+    let price_limit = section.take("daily_price_limit");
     section.finish()?;
     let mut calendar = list.as_ref().map_or(Ok(TradingCalendar::NONE), entries)?;
     if calendar == TradingCalendar::NONE {
@@ -46,7 +51,16 @@ pub(crate) fn read(item: &Item<'_, '_>) -> Result<TradingCalendar> {
     }
     set_closures(&mut calendar, closures)
         .map_err(|why| item.error(format!("`{}`: {why}", item.path), ""))?;
-    Ok(calendar)
+    let mut schedule = Schedule::of(Some(&calendar), None);
+    if let Some(flag) = trading_days {
+        schedule.has_trading_days = flag.noted(Item::flag)?;
+    }
+    if let Some(limit) = price_limit {
+        let units = limit.noted(|limit| limit.number(Kind::Decimal))?;
+        schedule.price_limit = units.try_into().unwrap_or(u32::MAX);
+    }
+    schedule.check().map_err(|why| item.error(format!("`{}`: {why}", item.path), ""))?;
+    Ok(schedule)
 }
 
 fn entries(list: &Item<'_, '_>) -> Result<TradingCalendar> {
@@ -78,7 +92,20 @@ fn parsed<T>(item: &Item<'_, '_>, allowed: &str, parse: fn(&str) -> Option<T>) -
     parse(text).ok_or_else(|| item.error(format!("`{}`: {text:?} is not that", item.path), allowed))
 }
 
-pub(crate) fn text(calendar: &TradingCalendar) -> String {
+/// Returns `OLD → NEW`. With the same weekly entries, it leaves out all that both have.
+pub(crate) fn change_text(old: &Schedule, new: &Schedule) -> String {
+    let text = |schedule: &Schedule, other: &Schedule| {
+        let mut own = parts(schedule);
+        if schedule.calendar.entries == other.calendar.entries {
+            let others = parts(other);
+            own.retain(|part| !others.contains(part));
+        }
+        if own.is_empty() { "none".to_owned() } else { own.join(", ") }
+    };
+    format!("{} → {}", text(old, new), text(new, old))
+}
+
+fn parts(Schedule { calendar, has_trading_days, price_limit }: &Schedule) -> Vec<String> {
     let mut parts = Vec::new();
     for CalendarEntry { weekdays, second, status } in calendar.used_entries() {
         parts.push(format!("{} {} {status}", days_text(*weekdays), time_text(*second)));
@@ -92,5 +119,11 @@ pub(crate) fn text(calendar: &TradingCalendar) -> String {
             _ => format!("closed {} from {}", day_text((*day).into()), time_text(*second)),
         });
     }
-    if parts.is_empty() { "none".to_owned() } else { parts.join(", ") }
+    if *has_trading_days {
+        parts.push("trading days".to_owned());
+    }
+    if *price_limit != 0 {
+        parts.push(format!("daily price limit {}", decimal_text((*price_limit).into())));
+    }
+    parts
 }

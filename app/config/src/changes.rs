@@ -8,10 +8,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Result;
+use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::Adjustable;
 use node::seal::Sealer;
 use node::venue::{KeyState, VenueState};
-use protocol::calendar::TradingCalendar;
 use protocol::command::*;
 use protocol::hash::hash_bytes;
 use protocol::instrument::Symbol;
@@ -132,8 +132,11 @@ impl<'a> Changes<'a> {
             ));
         }
         if let Some(file) = wanted.calendar {
-            let state = self.state.calendars.get(&symbol).copied();
-            let is_same = current.is_none() || state.unwrap_or(TradingCalendar::NONE) == file;
+            let state = Schedule::of(
+                self.state.calendars.get(&symbol),
+                self.state.trading_days.get(&symbol),
+            );
+            let is_same = current.is_none() || state == file;
             let item = Item::Calendar(symbol);
             let [is_changed] = self.changed(item, [calendar_checksum(&file)], is_same)?;
             wanted.calendar = is_changed.then_some(file);
@@ -333,7 +336,7 @@ impl<'a> Changes<'a> {
 }
 
 /// That of a weekly calendar in UTC covers only the entries, as in the logs of earlier releases.
-fn calendar_checksum(calendar: &TradingCalendar) -> u32 {
+fn calendar_checksum(Schedule { calendar, has_trading_days, price_limit }: &Schedule) -> u32 {
     let mut numbers = Vec::new();
     for entry in calendar.entries {
         numbers.extend([entry.weekdays.into(), entry.second.into(), entry.status as u128]);
@@ -346,6 +349,9 @@ fn calendar_checksum(calendar: &TradingCalendar) -> u32 {
         for closure in calendar.used_closures() {
             numbers.extend([u128::from(closure.day), closure.second.into()]);
         }
+    }
+    if *has_trading_days {
+        numbers.push((*price_limit).into());
     }
     checksum(&numbers)
 }

@@ -1,7 +1,7 @@
 //! An `[[instrument]]` table, which defines one spot symbol or several alike.
 
+use gateway_core::calendar::Schedule;
 use protocol::InstrumentDefinition;
-use protocol::calendar::TradingCalendar;
 use protocol::command::TradingRules;
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
@@ -21,7 +21,7 @@ pub struct Instrument {
     /// `None` keeps the current rules.
     pub trading: Option<TradingRules>,
     /// `None` keeps the current calendar.
-    pub calendar: Option<TradingCalendar>,
+    pub calendar: Option<Schedule>,
     /// A new instrument begins in the status that its calendar has at that time.
     pub begins_in_phase: bool,
     /// The seed of the synthetic history that the instrument gets when it is first defined.

@@ -11,14 +11,13 @@ use super::source::{ConfigError, Source};
 use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
 use super::{Account, Config, calendar, history, names};
 use engine::{Engine, RULES_VERSION};
-use gateway_core::calendar::enters_phase;
+use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::shape::{
     CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
 };
 use gateway_core::state::limits::RULES_PER_KIND_MAX;
 use node::seal::Sealer;
 use node::venue::{KeyState, Rates, VenueState};
-use protocol::calendar::{SetTradingCalendar, TradingCalendar};
 use protocol::command::*;
 use protocol::event::TransferExecuted;
 use protocol::futures::{ContractDefinition, DefineContract};
@@ -224,13 +223,22 @@ struct Planner<'p> {
     source: Source,
     steps: Vec<Step>,
     conflicts: Vec<ConfigError>,
+    /// The text of each change of a calendar, with the first symbol that has it.
+    calendar_changes: BTreeMap<String, Symbol>,
 }
 
 const ENVELOPE: Envelope = Envelope::INTERNAL;
 
 impl<'p> Planner<'p> {
     fn new(state: &'p VenueState, sealer: &'p Sealer) -> Planner<'p> {
-        Planner { state, sealer, source: Source::Default, steps: Vec::new(), conflicts: Vec::new() }
+        Planner {
+            state,
+            sealer,
+            source: Source::Default,
+            steps: Vec::new(),
+            conflicts: Vec::new(),
+            calendar_changes: BTreeMap::new(),
+        }
     }
 
     fn finish(self) -> Result<Plan, PlanError> {
@@ -565,22 +573,25 @@ impl<'p> Planner<'p> {
         }
     }
 
-    fn calendar(&mut self, instrument: &Instrument, calendar: &TradingCalendar) {
+    fn calendar(&mut self, instrument: &Instrument, wanted: &Schedule) {
         let symbol = instrument.definition.symbol;
-        let current = self.state.calendars.get(&symbol).unwrap_or(&TradingCalendar::NONE);
-        if current == calendar {
+        let current =
+            Schedule::of(self.state.calendars.get(&symbol), self.state.trading_days.get(&symbol));
+        if current == *wanted {
             return;
         }
         let enters_phase = match self.state.instruments.get(&symbol) {
-            Some(existing) => enters_phase(existing.status, current, calendar),
+            Some(existing) => wanted.enters_phase(existing.status, &current),
             None => instrument.begins_in_phase,
         };
-        let old = calendar::text(current);
-        let text = format!("~ calendar of {symbol}  {old} → {}", calendar::text(calendar));
-        let calendar = *calendar;
+        let mut change = calendar::change_text(&current, wanted);
+        let first = *self.calendar_changes.entry(change.clone()).or_insert(symbol);
+        if first != symbol {
+            change = format!("like {first}");
+        }
         self.propose(
-            SetTradingCalendar { envelope: ENVELOPE, symbol, calendar, enters_phase },
-            text,
+            wanted.command(symbol, enters_phase),
+            format!("~ calendar of {symbol}  {change}"),
         );
     }
 

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use cli_support::text::shell_word;
+use cli_support::text::{decimal, shell_word};
 use config::{Config, Material, generated_secret};
 use node::seal::Sealer;
 use sdk::Credentials;
@@ -54,6 +54,12 @@ pub(super) fn write(
     let mut text = format!("BASE_HTTP=http://{address}\nBASE_WS=ws://{address}\n");
     for (node, number) in local.gateway.addresses.iter().zip(1..) {
         text += &format!("BASE_HTTP_{number}={}\n", shell_word(&base_of(node, local)));
+    }
+    if let Some(first) =
+        start.config.venue.instruments.iter().find(|instrument| instrument.contract.is_none())
+    {
+        text += &format!("SYMBOL={}\n", shell_word(first.definition.symbol.as_str()));
+        text += &format!("REF_PRICE={}\n", decimal(first.definition.reference_price));
     }
     if let Some(token) = start.admin_token.get() {
         text += &format!("ADMIN_TOKEN={}\n", shell_word(token));

@@ -5,7 +5,7 @@ use std::os::fd::OwnedFd;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow, ensure};
 use bus::{EventReader, FeedReader, Readers, Slot};
@@ -139,6 +139,7 @@ pub(super) struct GatewayThread {
     thread: JoinHandle<Result<Apis>>,
     fallback: FallbackThread,
     stop: watch::Sender<bool>,
+    next_holiday_check: Instant,
     connections: Arc<SocketCounter>,
     bots: Option<Bots>,
     generated_venues: Option<GeneratedVenues>,
@@ -229,6 +230,7 @@ impl GatewayThread {
             gateway::generated_markets::wait_for_books(&gateway);
         }
         Ok(GatewayThread {
+            next_holiday_check: Instant::now(),
             thread,
             fallback,
             stop,
@@ -415,6 +417,7 @@ impl GatewayThread {
 
     /// Must be called periodically. Fails if the gateway has ended; [`GatewayThread::stop`] returns the reason.
     pub(super) fn supervise(&mut self) -> Result<()> {
+        self.check_holidays();
         ensure!(!self.thread.is_finished(), "the gateway failed");
         let Some(gateway) = self.gateway.upgrade() else { return Ok(()) };
         if let Some(bots) = &mut self.bots {
@@ -428,6 +431,17 @@ impl GatewayThread {
             venues.follow_views(&gateway.views().views.market);
         }
         Ok(())
+    }
+
+    fn check_holidays(&mut self) {
+        if Instant::now() < self.next_holiday_check {
+            return;
+        }
+        self.next_holiday_check += Duration::from_hours(24);
+        if let Some(gateway) = self.gateway.upgrade() {
+            let core = gateway.views();
+            trading_hours::warn_of_last_holiday(&core.views, core.now());
+        }
     }
 
     /// Replaces the history of a mirrored symbol.

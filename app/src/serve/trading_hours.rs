@@ -1,26 +1,64 @@
-//! The lines of the banner that say when a closed market opens.
+//! What the operator is told about calendars: when a closed market opens, and what a calendar lacks.
 
-use gateway_core::calendar::opening_text;
+use gateway_core::calendar::{next_opening, opening_text};
 use gateway_core::state::views::Views;
+use protocol::date::day_text;
 use protocol::{InstrumentStatus, Stamp};
+use tracing::warn;
 
 use super::start::Startup;
 use crate::logging::banner;
 use crate::which_exchange::data_flag;
 
+/// The warning begins this many days before the last holiday of a calendar.
+const HOLIDAY_NOTICE_DAYS: u32 = 60;
+
 pub(super) fn announce(start: &Startup<'_>, views: &Views, now: Stamp) {
+    announce_opening(start, views, now);
+    let without_days = views.market.instruments().filter(|instrument| {
+        instrument.day.is_none() && views.controls.calendar(instrument.id).has_day_ends()
+    });
+    if without_days.count() > 0 {
+        banner!(
+            "  trading days   off; for day orders and lasting halts, set trading_days = true in the calendar"
+        );
+    }
+}
+
+pub(super) fn warn_of_last_holiday(views: &Views, now: Stamp) {
+    let ending = views
+        .market
+        .instruments()
+        .filter(|instrument| !instrument.is_delisted)
+        .filter_map(|instrument| {
+            let calendar = views.controls.calendar(instrument.id);
+            let last = calendar.used_closures().iter().rfind(|closure| closure.second == 0)?.day;
+            let is_near = u32::from(last) < calendar.local_date(now) + HOLIDAY_NOTICE_DAYS;
+            is_near.then_some((last, instrument.symbol()))
+        });
+    if let Some((last, symbol)) = ending.min() {
+        warn!(
+            "the calendar of {symbol} lists no holiday after {}, so the market will open on later ones: add them \
+             to `holidays`",
+            day_text(last.into())
+        );
+    }
+}
+
+fn announce_opening(start: &Startup<'_>, views: &Views, now: Stamp) {
     let mut closed = Vec::new();
     for instrument in views.market.all_instruments() {
         let calendar = views.controls.calendar(instrument.id);
         let status = instrument.definition.status;
-        let opening = calendar.next_change(now, |status| status == InstrumentStatus::Trading);
+        let opening = next_opening(calendar, instrument.day, now);
         let is_before_opening =
             matches!(status, InstrumentStatus::Closed | InstrumentStatus::OpeningAuction);
         if let Some(opening) = opening.filter(|_| is_before_opening) {
-            closed.push((opening.at, calendar, status));
+            closed.push((opening, calendar, instrument.day, status));
         }
     }
-    let Some((_, calendar, status)) = closed.iter().min_by_key(|(opening, ..)| *opening) else {
+    let Some((_, calendar, day, status)) = closed.iter().min_by_key(|(opening, ..)| *opening)
+    else {
         return;
     };
     let phase =
@@ -31,7 +69,7 @@ pub(super) fn announce(start: &Startup<'_>, views: &Views, now: Stamp) {
     } else {
         String::new()
     };
-    let opening = opening_text(calendar, now).unwrap_or_default();
+    let opening = opening_text(calendar, *day, now).unwrap_or_default();
     banner!("  market         {phase}{part}; opens {opening}");
     let first = if start.admin_token.get().is_some() {
         ""

@@ -3,6 +3,7 @@
 use std::hash::{BuildHasher, RandomState};
 
 use accounts::ids::{STRATEGY_TYPE_MIN, id_from, is_allowed, may_exist};
+use marketdata::Market;
 use protocol::command::{ClientOrderId, ListedOrder, OrderRequest};
 use protocol::{AccountId, Command};
 
@@ -21,21 +22,27 @@ impl Admission {
     }
 
     /// Fills in the account and missing client order ids. Returns the number of orders that the command places.
-    pub(crate) fn admit(&mut self, command: &mut Command) -> Result<u32, NotSent> {
+    pub(crate) fn admit(&mut self, command: &mut Command, market: &Market) -> Result<u32, NotSent> {
         match command {
-            Command::NewOrder(it) => self.order(&mut it.request).map(|()| u32::from(!it.dry_run)),
+            Command::NewOrder(it) => {
+                self.order(&mut it.request, market).map(|()| u32::from(!it.dry_run))
+            }
             Command::NewOrderWithTerms(it) => {
-                self.order(&mut it.request).map(|()| u32::from(!it.dry_run))
+                self.order(&mut it.request, market).map(|()| u32::from(!it.dry_run))
             }
             Command::CancelReplace(it) => {
                 check(it.cancel_original_client_order_id, it.cancel_client_order_id)?;
-                self.order(&mut it.request).map(|()| 1)
+                self.order(&mut it.request, market).map(|()| 1)
+            }
+            Command::NewOrderWithDetails(new) if !new.is_restored => {
+                check_trading_days(&new.plain.request, market)?;
+                self.order(&mut new.plain.request, market).map(|()| u32::from(!new.plain.dry_run))
             }
             Command::NewOrderList(it) => {
                 it.account = self.account;
                 self.name(&mut it.list_client_order_id)?;
                 let listed = it.orders.iter_mut().filter(|order| **order != ListedOrder::EMPTY);
-                listed.map(|order| self.order(&mut order.request).map(|()| 1)).sum()
+                listed.map(|order| self.order(&mut order.request, market).map(|()| 1)).sum()
             }
             Command::AmendOrder(it) => {
                 self.name(&mut it.new_client_order_id)?;
@@ -57,8 +64,11 @@ impl Admission {
         }
     }
 
-    fn order(&mut self, request: &mut OrderRequest) -> Result<(), NotSent> {
+    fn order(&mut self, request: &mut OrderRequest, market: &Market) -> Result<(), NotSent> {
         request.account = self.account;
+        if request.time_in_force.needs_trading_days() {
+            check_trading_days(request, market)?;
+        }
         if (1..STRATEGY_TYPE_MIN).contains(&u64::from(request.strategy_type)) {
             return Err(NotSent::StrategyType);
         }
@@ -84,6 +94,12 @@ impl Admission {
         *id = id_from(self.seed, self.generated);
         Ok(())
     }
+}
+
+/// The engine would reject such an order too, but a node of an older version could not read it.
+fn check_trading_days(request: &OrderRequest, market: &Market) -> Result<(), NotSent> {
+    let day = market.instrument(request.instrument).and_then(|instrument| instrument.day);
+    day.map(drop).ok_or(NotSent::NotForClients)
 }
 
 /// Checks the id by which a command finds an order, and the id that it gives. Either may be empty.

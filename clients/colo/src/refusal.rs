@@ -9,8 +9,8 @@ pub enum NotSent {
     /// The API key was deleted, or may no longer trade (-2015 in the API).
     #[error("the API key is unknown, or lacks TRADE or USER_DATA")]
     Key,
-    /// Only administrators may send such a command.
-    #[error("this command is for the admin API")]
+    /// Only administrators may send such a command, or it needs an instrument with trading days.
+    #[error("this command is for the admin API, or for an instrument with trading days")]
     NotForClients,
     /// The account has no order of this id (-2011).
     #[error("the account has no such order")]

@@ -171,7 +171,8 @@ impl Session {
         if key.added != self.key.1 {
             return Err(NotSent::Key);
         }
-        let (orders, now) = (self.admission.admit(&mut command)?, self.now());
+        let orders = self.admission.admit(&mut command, &self.views.market)?;
+        let now = self.now();
         if !key.may(key_permission::UNLIMITED) {
             let Views { counts, rules, .. } = &self.views;
             counts

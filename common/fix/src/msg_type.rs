@@ -27,6 +27,10 @@ pub const ORDER_MASS_CANCEL_REPORT: &str = "r";
 pub const SECURITY_LIST_REQUEST: &str = "x";
 /// Binance calls it InstrumentList.
 pub const SECURITY_LIST: &str = "y";
+pub const SECURITY_STATUS_REQUEST: &str = "e";
+pub const SECURITY_STATUS: &str = "f";
+pub const TRADING_SESSION_STATUS_REQUEST: &str = "g";
+pub const TRADING_SESSION_STATUS: &str = "h";
 pub const ORDER_MASS_STATUS_REQUEST: &str = "AF";
 pub const ORDER_AMEND_KEEP_PRIORITY_REQUEST: &str = "XAK";
 pub const ORDER_AMEND_REJECT: &str = "XAR";

@@ -132,6 +132,15 @@ pub struct ScheduledChange {
     pub status: InstrumentStatus,
 }
 
+/// The times of one trading date (docs/internals/rules-trading-days.md §38).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ScheduledDay {
+    pub date: u32,
+    /// When its last closing auction begins; 0 if it has none.
+    pub final_auction: Stamp,
+    pub ends: Stamp,
+}
+
 impl TradingCalendar {
     /// The calendar of an instrument that has none.
     pub const NONE: TradingCalendar =
@@ -246,6 +255,53 @@ impl TradingCalendar {
             }
         }
         None
+    }
+
+    /// Whether the weekly entries change to CLOSED from another status, which trading days need.
+    pub fn has_day_ends(&self) -> bool {
+        let weekly = TradingCalendar::weekly_in_utc(self.entries);
+        // The first week of 1970 has no week before it.
+        (7..14).any(|date| weekly.trading_day(date).is_some())
+    }
+
+    /// The first trading day after `previous_date` that ends after `moment`.
+    pub fn next_trading_day(&self, previous_date: u32, moment: Stamp) -> ScheduledDay {
+        let first = self.local_date(moment).max(previous_date.saturating_add(1));
+        // Each closure can remove the only trading day of a week.
+        let days = (CLOSURES_MAX as u32 + 2) * WEEK_DAYS as u32;
+        let mut scheduled =
+            (first..first.saturating_add(days)).filter_map(|date| self.trading_day(date));
+        // There is none only where log time itself ends.
+        let endless = ScheduledDay { date: first, final_auction: Stamp(0), ends: Stamp::NEVER };
+        scheduled.find(|day| day.ends > moment).unwrap_or(endless)
+    }
+
+    /// Returns `None` if this is no trading date.
+    pub fn trading_day(&self, date: u32) -> Option<ScheduledDay> {
+        let is_holiday = |closure: &Closure| u32::from(closure.day) == date && closure.second == 0;
+        if self.used_closures().iter().any(is_holiday) {
+            return None;
+        }
+        let ends = self.beginnings_of(InstrumentStatus::Closed, date).max()?;
+        let auctions = self.beginnings_of(InstrumentStatus::ClosingAuction, date);
+        let final_auction = auctions.filter(|time| *time < ends).max();
+        Some(ScheduledDay {
+            date,
+            final_auction: final_auction.map_or(Stamp(0), |time| self.first_moment_at(time)),
+            ends: self.first_moment_at(ends),
+        })
+    }
+
+    /// The local times on a date at which another status changes to this one.
+    fn beginnings_of(&self, status: InstrumentStatus, date: u32) -> impl Iterator<Item = u64> {
+        let holds = move |time| self.last_change(time).is_some_and(|last| last.status == status);
+        let times = self.changes_on(date.into()).map(|change| change.time);
+        times.filter(move |time| holds(*time) && !holds(time.saturating_sub(1)))
+    }
+
+    /// The date in the calendar's zone, in days since 1970.
+    pub fn local_date(&self, moment: Stamp) -> u32 {
+        (self.local_time(moment) / DAY_S) as u32
     }
 
     /// The offset from UTC at this moment.

@@ -11,9 +11,10 @@ use crate::instrument::{AssetName, InstrumentDefinition, Symbol, SyntheticHistor
 use crate::mirror::{MoveClock, SetMirror, SetSourcePosition, UpdateMirror, WithdrawMirror};
 use crate::number::{Amount, Price, Quantity};
 use crate::price_model::SetPriceModel;
-pub use crate::request::{AccountName, ClientOrderId, OrderRequest};
+pub use crate::request::{AccountName, ClientOrderId, CustomerAccount, OrderDetails, OrderRequest};
 use crate::synthetic::{PlayTrades, SkipTradeIds};
 use crate::text::{Bytes, Text};
+use crate::trading_day::{EndTradingDay, LiftHalt, SetPhase, SetTradingDays};
 use crate::words::*;
 
 pub type ApiKey = Text<64>;
@@ -103,7 +104,7 @@ part! {
         pub order_notional_max: Amount,
         /// Open orders: per instrument if the limits are set for one instrument, otherwise per account.
         pub open_orders_max: u32,
-        /// Base quantity per instrument and UTC day of log time: traded + open + the new order.
+        /// Base quantity per instrument and trading day, or else UTC day: traded + open + the new order.
         pub day_quantity_max: Amount,
         /// Maximum distance of a limit price from the last price, as a fraction of it in units of 10^-8.
         pub collar: u64,
@@ -564,6 +565,22 @@ record! { 0x0147, length 31,
     }
 }
 
+record! { 0x014c, length 186,
+    pub struct NewOrderWithDetails {
+        pub plain: NewOrderWithTerms,
+        pub details: OrderDetails,
+        /// It is checked like a [`RestoreOrder`].
+        pub is_restored: bool,
+    }
+}
+
+record! { 0x014d, length 268,
+    pub struct CancelReplaceWithDetails {
+        pub plain: CancelReplace,
+        pub details: OrderDetails,
+    }
+}
+
 record_sum! {
     /// One command. Rare, large kinds are boxed so that the common ones stay small to move.
     pub enum Command: CommandRecord, schemas COMMAND_SCHEMA {
@@ -640,6 +657,12 @@ record_sum! {
         Promote,
         SetTradingCalendar in boxed,
         SetCommissionAsset,
+        SetTradingDays in boxed,
+        EndTradingDay,
+        SetPhase,
+        LiftHalt,
+        NewOrderWithDetails,
+        CancelReplaceWithDetails in boxed,
     }
 }
 
@@ -683,8 +706,9 @@ envelope_accessors! {
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
     DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition
-    Fence Promote SetTradingCalendar SetCommissionAsset;
+    Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
+    SetTradingDays NewOrderWithDetails CancelReplaceWithDetails
 }
 
 impl Command {

@@ -39,6 +39,8 @@ impl Command {
             | Command::ContractOrderWithOptions(_)
             | Command::AlgoOrderWithOptions(_)
             | Command::ModificationWithOptions(_)
+            | Command::NewOrderWithDetails(_)
+            | Command::CancelReplaceWithDetails(_)
             | Command::RestoreOrder(_) => Class::Place,
             Command::CancelOrder(_)
             | Command::CancelNamedOrder(_)
@@ -72,6 +74,10 @@ impl Command {
             | Command::SetCalendar(_)
             | Command::SetTradingCalendar(_)
             | Command::SetCommissionAsset(_)
+            | Command::SetTradingDays(_)
+            | Command::EndTradingDay(_)
+            | Command::SetPhase(_)
+            | Command::LiftHalt(_)
             | Command::SetIdempotencyWindow(_)
             | Command::SetMirror(_)
             | Command::UpdateMirror(_)
@@ -114,6 +120,8 @@ impl Command {
             Command::NewAlgoOrder(command) => Some(command.request.instrument),
             Command::ContractOrderWithOptions(command) => Some(command.plain.request.instrument),
             Command::AlgoOrderWithOptions(command) => Some(command.plain.request.instrument),
+            Command::NewOrderWithDetails(command) => Some(command.plain.request.instrument),
+            Command::CancelReplaceWithDetails(command) => Some(command.plain.request.instrument),
             _ => None,
         }
     }
@@ -125,6 +133,8 @@ impl Command {
             Command::NewOrderWithTerms(command) => command.request.account,
             Command::CancelReplace(command) => command.request.account,
             Command::NewOrderList(command) => command.account,
+            Command::NewOrderWithDetails(command) => command.plain.request.account,
+            Command::CancelReplaceWithDetails(command) => command.plain.request.account,
             Command::CancelOrder(command) => command.account,
             Command::CancelNamedOrder(command) => command.account,
             Command::CancelAllOrders(command) => command.account,
@@ -168,6 +178,10 @@ impl Command {
             | Command::SetCalendar(_)
             | Command::SetTradingCalendar(_)
             | Command::SetCommissionAsset(_)
+            | Command::SetTradingDays(_)
+            | Command::EndTradingDay(_)
+            | Command::SetPhase(_)
+            | Command::LiftHalt(_)
             | Command::MassCancel(_)
             | Command::SetIdempotencyWindow(_)
             | Command::SetMirror(_)

@@ -58,6 +58,12 @@ pub fn day_text(day: u64) -> String {
     format!("{year:04}-{month:02}-{day:02}")
 }
 
+/// Parses `2026-01-31` as a day counted from 1970.
+pub fn parse_day(text: &str) -> Option<u64> {
+    let mut parts = text.split('-').map(|part| part.parse().ok());
+    days((parts.next()??, parts.next()??, parts.next()??)).filter(|_| parts.next().is_none())
+}
+
 /// A second counted from 1970, as `2026-01-31T12:00:00` in UTC. The caller appends fraction and zone.
 pub fn second_text(seconds: u64) -> String {
     let (hour, minute, second) = (seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60);

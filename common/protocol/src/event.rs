@@ -13,9 +13,11 @@ use crate::mirror::{
 };
 use crate::number::{Amount, LevelQuantity, Price, Quantity};
 use crate::price_model::PriceModelSet;
+use crate::record::Record;
 use crate::reject::RejectReason;
 use crate::synthetic::{SourceTrade, SourceTraded, SyntheticBookSet, TradeIdsSkipped};
 use crate::text::Bytes;
+use crate::trading_day::{EndTradingDay, SetPhase, TradingDayEnded, TradingDaySet};
 use crate::words::*;
 
 record! { 0x0201, length 40,
@@ -28,6 +30,17 @@ record! { 0x0201, length 40,
         pub request: u32,
         /// The command's record kind.
         pub kind: u16,
+    }
+}
+
+impl CommandBegan {
+    /// Whether the command can end an auction or a trading day. It may then report on every open order at once.
+    #[inline]
+    pub const fn may_change_phases(&self) -> bool {
+        matches!(
+            self.kind,
+            Tick::KIND | SetInstrumentStatus::KIND | SetPhase::KIND | EndTradingDay::KIND
+        )
     }
 }
 
@@ -227,7 +240,7 @@ record! { 0x0230, length 102,
 }
 
 record! { 0x0231, length 24,
-    /// A contingent order's stop price was reached; it runs now.
+    /// A contingent order's stop price was reached, so it runs now; or an order for the close joins its auction.
     pub struct OrderTriggered {
         pub order: OrderId,
         pub account: AccountId,
@@ -575,6 +588,14 @@ record! { 0x0269, length 1,
     }
 }
 
+record! { 0x026c, length 62,
+    /// Precedes the acceptance of an order that has details.
+    pub struct OrderDetailsSet {
+        pub order: OrderId,
+        pub details: OrderDetails,
+    }
+}
+
 record_sum! {
     /// One event. Rare, large kinds are boxed.
     pub enum Event: EventRecord, schemas EVENT_SCHEMA {
@@ -662,6 +683,23 @@ record_sum! {
         Promoted,
         TradingCalendarSet in boxed,
         CommissionAssetSet,
+        TradingDaySet,
+        TradingDayEnded,
+        OrderDetailsSet,
+    }
+}
+
+impl Event {
+    /// The account that gets a report, if this event is one of many that a change of phase may cause.
+    #[inline]
+    pub const fn account_in_mass_report(&self, command: &CommandBegan) -> Option<AccountId> {
+        match self {
+            _ if !command.may_change_phases() => None,
+            Event::OrderClosed(closed) => Some(closed.account),
+            Event::OrderFilled(filled) => Some(filled.account),
+            Event::OrderTriggered(triggered) => Some(triggered.account),
+            _ => None,
+        }
     }
 }
 

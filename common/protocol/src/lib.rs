@@ -38,6 +38,7 @@ pub mod saved;
 pub mod synthetic;
 pub mod text;
 mod text_enum;
+pub mod trading_day;
 pub mod words;
 
 pub use command::{ApiKey, COMMAND_SCHEMA, Command, CommandRecord, Envelope, Origin};

@@ -131,5 +131,12 @@ words! {
         + NotReduceOnly = "the order is not reduce-only",
         // Version 15 (docs/internals/rules-venue.md §34).
         + Fenced = "the exchange is fenced, because another site has taken over",
+        // Version 19 (docs/internals/rules-trading-days.md).
+        + NoTradingDays = "the instrument has no trading days",
+        + InvalidExpireDate = "the expire date is before the trading date",
+        + NoOpeningAuction = "an order for the opening is accepted only during the opening auction",
+        + NoClosingAuction = "no closing auction is left in this trading day",
+        + NotInAuction = "an auction does not accept this order type or time in force",
+        + DailyPriceLimit = "the price is outside of the daily price limit",
     }
 }

@@ -3,7 +3,7 @@
 use crate::ids::{AccountId, InstrumentId};
 use crate::number::{Price, Quantity};
 use crate::text::Text;
-use crate::words::{OrderKind, QuantityUnit, Side, StpMode, TimeInForce};
+use crate::words::{OrderKind, QuantityUnit, ShortSale, Side, StpMode, TimeInForce};
 
 pub type ClientOrderId = Text<36>;
 pub type AccountName = Text<32>;
@@ -48,5 +48,26 @@ impl OrderRequest {
         client_order_id: ClientOrderId::EMPTY,
         strategy_id: 0,
         strategy_type: 0,
+    };
+}
+
+/// A broker's own name for its customer's account: Account (1) in FIX.
+pub type CustomerAccount = Text<48>;
+
+part! {
+    /// The fields of a spot order that Binance's API does not have (docs/internals/rules-trading-days.md §42).
+    pub struct OrderDetails {
+        /// The last trading date of a good-till-date order, in days since 1970; otherwise 0.
+        pub expire_date: u32,
+        pub short_sale: ShortSale,
+        pub customer_account: CustomerAccount,
+    }
+}
+
+impl OrderDetails {
+    pub const NONE: OrderDetails = OrderDetails {
+        expire_date: 0,
+        short_sale: ShortSale::None,
+        customer_account: CustomerAccount::EMPTY,
     };
 }

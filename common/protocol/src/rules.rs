@@ -59,6 +59,10 @@ pub const RULES_VARIED_SIZES: u32 = 17;
 /// commission can be charged in the quote asset (docs/internals/rules-venue.md §37).
 pub const RULES_STOCK_EXCHANGE: u32 = 18;
 
+/// From this version on, an instrument can have trading days, and an order can have details
+/// (docs/internals/rules-trading-days.md).
+pub const RULES_TRADING_DAYS: u32 = 19;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

@@ -123,7 +123,45 @@ impl OrderKind {
 }
 
 words! {
-    pub enum TimeInForce { Gtc = "GTC", Ioc = "IOC", Fok = "FOK", }
+    pub enum TimeInForce {
+        Gtc = "GTC",
+        Ioc = "IOC",
+        Fok = "FOK",
+        + Day = "DAY",
+        + /// Good till a trading date.
+        Gtd = "GTD",
+        + AtOpening = "OPG",
+        + AtClose = "CLS",
+    }
+}
+
+impl TimeInForce {
+    /// Those that Binance has. The others need an instrument with trading days.
+    pub const BINANCE: &[TimeInForce] = &[TimeInForce::Gtc, TimeInForce::Ioc, TimeInForce::Fok];
+
+    pub const fn needs_trading_days(self) -> bool {
+        !matches!(self, TimeInForce::Gtc | TimeInForce::Ioc | TimeInForce::Fok)
+    }
+
+    /// Whether the unfilled part of a limit order stays open.
+    pub const fn may_rest(self) -> bool {
+        !matches!(self, TimeInForce::Ioc | TimeInForce::Fok)
+    }
+
+    pub const fn is_for_auction(self) -> bool {
+        matches!(self, TimeInForce::AtOpening | TimeInForce::AtClose)
+    }
+
+    /// The nearest one that Binance's clients can parse.
+    #[must_use]
+    pub const fn for_binance(self) -> TimeInForce {
+        if self.needs_trading_days() { TimeInForce::Gtc } else { self }
+    }
+}
+
+words! {
+    /// The mark of a sell order whose shares are borrowed.
+    pub enum ShortSale { None = "NONE", Short = "SHORT", Exempt = "SHORT_EXEMPT", }
 }
 
 words! {
@@ -199,6 +237,8 @@ words! {
         + Countdown = "its countdown ended",
         + GoodTillDate = "its time in force ended",
         + Deleveraging = "its position is auto-deleveraged",
+        + EndOfDay = "the trading day ended",
+        + EndOfAuction = "its auction ended",
     }
 }
 
@@ -212,13 +252,17 @@ words! {
         Closed = "CLOSED",
         /// Orders are collected and executed at one price when it ends.
         OpeningAuction = "OPENING_AUCTION",
-        /// Begun by a price outside of the volatility band; ends by itself.
+        /// Begun by a price outside of the volatility band, or by the end of a halt; ends by itself.
         VolatilityAuction = "VOLATILITY_AUCTION",
         ClosingAuction = "CLOSING_AUCTION",
     }
 }
 
 impl InstrumentStatus {
+    pub const fn accepts_orders(self) -> bool {
+        matches!(self, InstrumentStatus::Trading) || self.is_auction()
+    }
+
     pub const fn is_auction(self) -> bool {
         matches!(
             self,

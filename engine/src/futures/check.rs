@@ -324,6 +324,7 @@ pub(super) fn check_fields(new: &OrderRequest, market: &Market) -> CheckResult {
     let combines = new.quantity_unit == QuantityUnit::Base
         && new.stop_price.is_zero()
         && (is_limit || new.price.is_zero())
+        && !new.time_in_force.needs_trading_days()
         && (new.kind == OrderKind::Limit || new.time_in_force == TimeInForce::Gtc);
     require(combines, RejectReason::UnsupportedCombination)?;
     require(market.rules.stp_modes & new.stp_mode.bit() != 0, RejectReason::StpModeNotAllowed)?;

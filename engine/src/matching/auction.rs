@@ -1,6 +1,7 @@
 //! Calculation of an auction's clearing price (docs/internals/rules.md §11), as a pure function of the orders.
 
 use crate::matching::book::crosses;
+use crate::matching::reference::DailyRange;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 use protocol::synthetic::SyntheticBook;
@@ -19,6 +20,7 @@ pub(crate) struct Interest {
     pub(crate) market_asks: Amount,
     /// The last price. It breaks ties and is itself a candidate price.
     pub(crate) last: Option<Price>,
+    pub(crate) range: DailyRange,
 }
 
 /// A candidate clearing price, with demand and supply at that price.
@@ -129,6 +131,9 @@ impl Interest {
         self.market_bids.sort_unstable_by_key(|(upper, _)| Reverse(*upper));
         let mut prices: Vec<Price> =
             self.bids.iter().chain(&self.asks).map(|(price, _)| *price).chain(self.last).collect();
+        for price in &mut prices {
+            *price = (*price).clamp(self.range.lowest, self.range.highest);
+        }
         prices.sort_unstable();
         prices.dedup();
         let sum =
@@ -197,6 +202,7 @@ mod tests {
             market_bids: levels(&[(11, 3), (13, 2)]),
             market_asks: Amount(1),
             last: None,
+            range: DailyRange::default(),
         };
         let clearing = interest.clearing().unwrap();
         // At 12 only the order with upper price 13 buys; at 10 all do, and one is offered.

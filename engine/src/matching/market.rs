@@ -1,11 +1,12 @@
 //! The state of one instrument: its definition, book, stop orders, counters and prices.
 
+use crate::event_buffer::EventBuffer;
 use crate::futures::state::Contract;
 use crate::matching::average::Average;
 use crate::matching::book::{Book, Level};
 use crate::matching::collection::Collection;
 use crate::matching::order_index::OrderIndex;
-use crate::matching::reference::{Buckets, PriceLimits};
+use crate::matching::reference::{Buckets, DailyRange, PriceLimits};
 use crate::mirror::mirrored::MirroredMarket;
 use crate::order_manager::extra::Extra;
 use crate::order_manager::ledger::Row;
@@ -19,6 +20,7 @@ use protocol::calendar::TradingCalendar;
 use protocol::command::TradingRules;
 use protocol::event::{BookChanged, SyntheticHistorySet};
 use protocol::price_model::PriceModelSet;
+use protocol::trading_day::{TradingDay, TradingDaySet};
 use protocol::*;
 
 /// The instrument's id counters. Each holds the last id assigned.
@@ -66,6 +68,10 @@ pub(crate) struct Market {
     pub(crate) trading_rules: TradingRules,
     pub(crate) buckets: Buckets,
     pub(crate) calendar: Option<Box<TradingCalendar>>,
+    /// Set if the calendar has trading days.
+    day: Option<Box<TradingDay>>,
+    /// The orders that wait outside the book for the day's final auction.
+    pub(crate) awaiting_close: BTreeMap<OrderId, OrderIndex>,
     /// Kept for the read models. No rule depends on it.
     pub(crate) history: Option<Box<SyntheticHistorySet>>,
     pub(crate) price_model: Option<Box<PriceModelSet>>,
@@ -110,6 +116,8 @@ impl Market {
             trading_rules: TradingRules::default(),
             buckets: Buckets::default(),
             calendar: None,
+            day: None,
+            awaiting_close: BTreeMap::new(),
             history: None,
             price_model: None,
             delists_at: Stamp::NEVER,
@@ -139,8 +147,65 @@ impl Market {
         assert!(assets(definition) == assets(&self.definition), "the assets of {} change", self.id);
         *self.definition = *definition;
         self.is_delisted &= definition.status == InstrumentStatus::Break;
-        let is_bounded = self.rules.has_price_limits;
-        self.rules = Rules { has_price_limits: is_bounded, ..Rules::of(definition) };
+        self.update_rules();
+    }
+
+    fn update_rules(&mut self) {
+        let mut rules = Rules::of(&self.definition);
+        if let Some(day) = &self.day {
+            rules.last_usual_time_in_force = TimeInForce::Day;
+            if !day.highest_price.is_zero() {
+                rules.daily_range =
+                    DailyRange { lowest: day.lowest_price, highest: day.highest_price };
+            }
+        }
+        let trading = &self.trading_rules;
+        let limits = [
+            trading.bid_limit_up,
+            trading.bid_limit_down,
+            trading.ask_limit_up,
+            trading.ask_limit_down,
+        ];
+        rules.has_price_limits = trading.volatility_band != 0
+            || limits != [0; 4]
+            || rules.daily_range != DailyRange::default();
+        self.rules = rules;
+    }
+
+    pub(crate) fn calendar(&self) -> &TradingCalendar {
+        self.calendar.as_deref().unwrap_or(&TradingCalendar::NONE)
+    }
+
+    #[inline]
+    pub(crate) fn day(&self) -> Option<&TradingDay> {
+        self.day.as_deref()
+    }
+
+    pub(crate) fn set_day(&mut self, day: TradingDay) {
+        self.day = (day != TradingDay::NONE).then(|| Box::new(day));
+        self.update_rules();
+        // Another price limit changes the result of an auction.
+        if let Some(collection) = &mut self.collection {
+            collection.is_stale = true;
+        }
+    }
+
+    /// Sets the trading day, and emits it if it has changed.
+    #[cold]
+    pub(crate) fn publish_day(&mut self, day: TradingDay, out: &mut EventBuffer) {
+        if self.day() != Some(&day) {
+            self.set_day(day);
+            out.emit(TradingDaySet { instrument: self.id, day });
+        }
+    }
+
+    /// Sets the last price. The first one of a trading day is its official open.
+    #[inline(always)]
+    pub(crate) fn record_trade(&mut self, price: Price, out: &mut EventBuffer) {
+        self.last_trade = Some(price);
+        if let Some(day) = self.day().filter(|day| day.open.is_zero()) {
+            self.publish_day(TradingDay { open: price, ..*day }, out);
+        }
     }
 
     pub(crate) fn set_status(&mut self, status: InstrumentStatus) {
@@ -202,7 +267,13 @@ impl Market {
     #[cold]
     fn price_limits_now(&self, side: Side, now: Stamp) -> PriceLimits {
         let reference = self.reference_price(now);
-        PriceLimits::new(&self.trading_rules, side, reference, self.band_middle(now))
+        PriceLimits::new(
+            &self.trading_rules,
+            side,
+            reference,
+            self.band_middle(now),
+            self.rules.daily_range,
+        )
     }
 
     pub(crate) fn set_trading_rules(&mut self, rules: TradingRules) {
@@ -210,10 +281,8 @@ impl Market {
         if buckets(&rules) != buckets(&self.trading_rules) {
             self.buckets = Buckets::default();
         }
-        let limits =
-            [rules.bid_limit_up, rules.bid_limit_down, rules.ask_limit_up, rules.ask_limit_down];
-        self.rules.has_price_limits = rules.volatility_band != 0 || limits != [0; 4];
         self.trading_rules = rules;
+        self.update_rules();
     }
 
     /// Creates the event for a level's change, with the next update id.

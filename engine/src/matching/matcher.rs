@@ -93,7 +93,7 @@ impl Engine {
         }
         let reason = match (self.orders.get(taker.index).kind.is_limit(), taker.time_in_force) {
             (false, _) => CloseReason::NoLiquidity,
-            (true, TimeInForce::Gtc) => CloseReason::Exchange,
+            (true, time_in_force) if time_in_force.may_rest() => CloseReason::Exchange,
             (true, _) => CloseReason::ImmediateOrCancel,
         };
         self.expire(taker.index, reason, out);
@@ -108,9 +108,10 @@ impl Engine {
             LimitBreach::PriceRange => self.expire(taker.index, CloseReason::PriceRange, out),
             LimitBreach::Volatility { middle } => {
                 self.interrupt(instrument, price, middle, out);
-                match kind.is_limit() && taker.time_in_force == TimeInForce::Gtc {
-                    true => self.join_auction(taker.index),
-                    false => self.expire(taker.index, CloseReason::Interrupted, out),
+                if kind.is_limit() && taker.time_in_force.may_rest() {
+                    self.join_auction(taker.index);
+                } else {
+                    self.expire(taker.index, CloseReason::Interrupted, out);
                 }
             }
         }
@@ -177,7 +178,7 @@ impl Engine {
         }
         let market = self.venue.market_mut(instrument);
         out.emit(market.book_changed(maker_side, level));
-        market.last_trade = Some(price);
+        market.record_trade(price, out);
         market.average.add(self.now, quantity, quote);
         if market.trading_rules.bucket_width_ms != 0 {
             market.buckets.add(&market.trading_rules, self.now, price);

@@ -8,6 +8,7 @@ use crate::matching::book::Level;
 use crate::matching::collection::{Collection, PublishedLevel, no_indication};
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
+use crate::matching::reference::DailyRange;
 use crate::matching::slab::Phase;
 use crate::order_manager::orders::Orders;
 use alloc::boxed::Box;
@@ -16,6 +17,7 @@ use alloc::vec::Vec;
 use core::cmp::Reverse;
 use protocol::command::{ClientOrderId, SetInstrumentStatus};
 use protocol::event::*;
+use protocol::trading_day::TradingDay;
 use protocol::*;
 
 fn levels_by_price(levels: impl Iterator<Item = Level>) -> BTreeMap<Price, PublishedLevel> {
@@ -89,6 +91,12 @@ impl Market {
             bids: self.totals(orders, Side::Buy),
             asks: self.totals(orders, Side::Sell),
             last: self.last_price(),
+            // A mirror's own orders ignore the limit, so a limited auction could leave its book crossed.
+            range: if self.mirror.is_some() {
+                DailyRange::default()
+            } else {
+                self.rules.daily_range
+            },
             ..Interest::default()
         };
         if let Some(collection) = &self.collection {
@@ -182,6 +190,9 @@ impl Engine {
         if set.status.is_auction() && self.venue.market_mut(instrument).contract.is_some() {
             return Err(RejectReason::UnsupportedCombination);
         }
+        if self.venue.market_mut(instrument).day().is_some() {
+            return self.set_status_of_day(instrument, set.status, out);
+        }
         if self.venue.market_mut(instrument).rules.status == set.status {
             return Err(RejectReason::NoChange);
         }
@@ -196,6 +207,9 @@ impl Engine {
         out: &mut EventBuffer,
     ) {
         let market = self.venue.market_mut(instrument);
+        if let Some(&day) = market.day() {
+            return self.enter_phase(instrument, TradingDay { phase: status, ..day }, true, out);
+        }
         market.set_status(status);
         out.emit(InstrumentStatusSet { instrument, status });
         let ends = matches!(status, InstrumentStatus::Trading | InstrumentStatus::Closed);
@@ -239,14 +253,16 @@ impl Engine {
             if delists_at <= self.now && delists_at != Stamp::NEVER {
                 self.delist(instrument, out);
             }
-            let (now, market) = (self.now, self.venue.market_mut(instrument));
-            let status = market.rules.status;
-            let due = match (&market.calendar, before) {
-                _ if market.is_delisted => None,
-                (Some(calendar), before) if before != Stamp(0) => calendar.status_due(before, now),
-                _ => None,
-            };
-            if let Some(due) = due.filter(|due| *due != status) {
+            let now = self.now;
+            let market = self.venue.market_mut(instrument);
+            if market.day().is_some() {
+                self.follow_calendar(instrument, before, out);
+            } else if let Some(calendar) = &market.calendar
+                && before != Stamp(0)
+                && !market.is_delisted
+                && let Some(due) = calendar.status_due(before, now)
+                && due != market.rules.status
+            {
                 self.change_phase(instrument, due, out);
             }
             let market = self.venue.market_mut(instrument);
@@ -299,8 +315,8 @@ impl Engine {
         }
     }
 
-    /// Executes the collected orders at one price. Continuous trading or the close follows.
-    fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
+    /// Executes the collected orders at one price, and returns it; 0 if nothing trades.
+    pub(crate) fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) -> Price {
         let synthetic = self.synthetic_book_in_auction(instrument);
         let interest = self.venue.market_mut(instrument).interest(&self.orders);
         let mut clearing = interest.result_with(&synthetic.unwrap_or_default()).clearing;
@@ -339,6 +355,7 @@ impl Engine {
         if synthetic.is_some() {
             self.publish_synthetic_book(instrument, out);
         }
+        price
     }
 
     /// Matches buyers with sellers, market orders first, until the quantity is executed.
@@ -374,7 +391,7 @@ impl Engine {
         assert!(left.is_zero(), "nobody trades {left} of what the auction of {instrument} clears");
         let now = self.now;
         let market = self.venue.market_mut(instrument);
-        market.last_trade = Some(clearing.price);
+        market.record_trade(clearing.price, out);
         market.buckets.add(&market.trading_rules, now, clearing.price);
         self.traded.push((instrument, clearing.price));
     }

@@ -103,13 +103,34 @@ pub(crate) fn is_outside(price: Price, middle: Price, band: u64) -> bool {
     distance > u128::from(middle.0) * u128::from(band)
 }
 
-/// The price limits of a taker: the price range of its side, and the volatility band.
+/// The prices that the daily price limit allows. By default these are all valid ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct DailyRange {
+    pub(crate) lowest: Price,
+    pub(crate) highest: Price,
+}
+
+impl Default for DailyRange {
+    fn default() -> DailyRange {
+        DailyRange { lowest: Price(1), highest: Price::MAX }
+    }
+}
+
+impl DailyRange {
+    #[inline(always)]
+    pub(crate) fn contains(&self, price: Price) -> bool {
+        self.lowest <= price && price <= self.highest
+    }
+}
+
+/// The price limits of a taker: the price range of its side, the volatility band, and the daily limit.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct PriceLimits {
     /// The reference price, and the multipliers for the upper and the lower limit.
     range: Option<(Price, u64, u64)>,
     /// The middle and the width of the volatility band.
     band: Option<(Price, u64)>,
+    daily_range: DailyRange,
 }
 
 /// The limit that forbids a trade at a price.
@@ -128,6 +149,7 @@ impl PriceLimits {
         side: Side,
         reference: Option<Price>,
         middle: Option<Price>,
+        daily_range: DailyRange,
     ) -> PriceLimits {
         let (up, down) = match side {
             Side::Buy => (rules.bid_limit_up, rules.bid_limit_down),
@@ -137,6 +159,7 @@ impl PriceLimits {
         PriceLimits {
             range: reference.map(|reference| (reference, up, down)),
             band: band.filter(|(_, width)| *width != 0),
+            daily_range,
         }
     }
 
@@ -144,6 +167,9 @@ impl PriceLimits {
         if let Some((reference, up, down)) = self.range
             && (is_above(price, reference, up) || is_below(price, reference, down))
         {
+            return Some(LimitBreach::PriceRange);
+        }
+        if !self.daily_range.contains(price) {
             return Some(LimitBreach::PriceRange);
         }
         let (middle, width) = self.band?;
@@ -185,11 +211,18 @@ mod tests {
             volatility_band: SCALE / 10,
             ..TradingRules::default()
         };
-        let buyer = PriceLimits::new(&rules, Side::Buy, Some(Price(100)), None);
+        let buyer =
+            PriceLimits::new(&rules, Side::Buy, Some(Price(100)), None, DailyRange::default());
         assert_eq!(buyer.breach(Price(200)), None);
         assert_eq!(buyer.breach(Price(201)), Some(LimitBreach::PriceRange));
         assert_eq!(buyer.breach(Price(1)), None);
-        let seller = PriceLimits::new(&rules, Side::Sell, Some(Price(100)), Some(Price(100)));
+        let seller = PriceLimits::new(
+            &rules,
+            Side::Sell,
+            Some(Price(100)),
+            Some(Price(100)),
+            DailyRange::default(),
+        );
         assert_eq!(seller.breach(Price(49)), Some(LimitBreach::PriceRange));
         assert_eq!(seller.breach(Price(90)), None);
         let volatility = Some(LimitBreach::Volatility { middle: Price(100) });

@@ -30,6 +30,8 @@ pub(crate) enum Phase {
     Pending,
     /// A market order that waits outside the book for the end of an auction.
     Collected,
+    /// Waits outside the book for the beginning of the day's final auction.
+    AwaitingClose,
 }
 
 /// The hot part of an open order.

@@ -268,7 +268,7 @@ impl PointPlayer<'_> {
         event.trades[*count] =
             SourceTrade { stamp: point.stamp.max(now), price, quantity, taker_side };
         *count += 1;
-        market.last_trade = Some(price);
+        market.record_trade(price, self.mirror.out);
         let quote = notional(price, quantity);
         if !quote.is_zero() {
             market.average.add(now, quantity, quote);

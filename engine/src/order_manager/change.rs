@@ -51,10 +51,11 @@ impl Engine {
     pub(crate) fn cancel_replace(
         &mut self,
         replace: &CancelReplace,
+        details: Option<&OrderDetails>,
         out: &mut EventBuffer,
     ) -> CheckResult {
         let new = &replace.request;
-        let mut draft = Draft::new(new, replace.terms);
+        let mut draft = Draft { details, ..Draft::new(new, replace.terms) };
         let market = self.check_identity(new.account, new.instrument)?;
         if market.rules.flags & flag::CANCEL_REPLACE == 0 {
             return Err(RejectReason::CancelReplaceNotSupported);
@@ -344,9 +345,12 @@ impl Engine {
         if !more.is_zero() {
             out.emit(self.ledger.hold(paying, more));
         }
-        let shown = if IS_PLAIN { remaining } else { self.orders.shown(index) };
-        let level = market.book.remove(&mut self.orders.slab, index, shown);
-        market.emit_level(side, level, out);
+        let is_in_book = IS_PLAIN || self.orders.get(index).phase != Phase::AwaitingClose;
+        if is_in_book {
+            let shown = if IS_PLAIN { remaining } else { self.orders.shown(index) };
+            let level = market.book.remove(&mut self.orders.slab, index, shown);
+            market.emit_level(side, level, out);
+        }
         self.orders.set_remaining(index, quantity).price = price;
         if !IS_PLAIN && let Some(extra) = self.orders.extra_mut(index) {
             extra.held = needed;
@@ -360,7 +364,7 @@ impl Engine {
             // It rests like any order that matches nothing. This path avoids reading its cold part.
             let level = market.book.insert(&mut self.orders.slab, index, quantity);
             market.emit_level(side, level, out);
-        } else {
+        } else if is_in_book {
             let level = self.rest(index);
             self.venue.market_mut(instrument).emit_level(side, level, out);
         }
@@ -380,13 +384,12 @@ impl Engine {
         require(!price.is_zero() && price.is_valid(), RejectReason::InvalidPrice)?;
         let is_counted = !quantity.is_zero() && quantity.0 <= Quantity::MAX.0 - consumed.0;
         require(is_counted, RejectReason::InvalidQuantity)?;
-        let status = market.rules.status;
-        let is_open = status == InstrumentStatus::Trading || status.is_auction();
-        require(is_open, RejectReason::MarketClosed)?;
+        require(market.rules.status.accepts_orders(), RejectReason::MarketClosed)?;
         if !IS_PLAIN {
             self.check_replaceable(index)?;
         }
         check_price_grid(market, price)?;
+        require(market.rules.daily_range.contains(price), RejectReason::DailyPriceLimit)?;
         require(market.rules.lots.fits_quantity(quantity), RejectReason::LotSize)?;
         let extra = if IS_PLAIN { None } else { self.orders.extra(index) };
         let iceberg = extra.map_or(Quantity::ZERO, |extra| extra.terms.iceberg);

@@ -10,6 +10,7 @@ use crate::order_manager::draft::Draft;
 use crate::order_manager::filters::{BEYOND_GRIDS, check_lots, exceeds, has_value};
 use crate::order_manager::orders::Owner;
 use crate::order_manager::risk::ApplicableLimits;
+use crate::trading_days::orders::{check_phase, check_time_in_force};
 use protocol::command::*;
 use protocol::instrument::{filter, flag};
 use protocol::*;
@@ -104,8 +105,12 @@ impl Engine {
 
     /// Checks the order's fields and what the instrument allows, and resolves a peg's price (§3.2 to 5).
     pub(crate) fn check_fields(&self, draft: &mut Draft<'_>, market: &Market) -> CheckResult {
-        check_shape(draft)?;
+        check_shape(draft, market)?;
         check_allowed(draft, market)?;
+        match market.day() {
+            Some(day) => check_phase(draft, day, self.now)?,
+            None => check_status(draft, market.rules.status)?,
+        }
         let enters = !draft.request.kind.is_contingent() && !draft.is_pending;
         if draft.is_pegged() && enters {
             let (side, terms) = (draft.request.side, &draft.terms);
@@ -117,9 +122,8 @@ impl Engine {
     /// Sets the upper price that a market buy needs in an auction (§11).
     #[inline]
     fn limit_market_price(&self, draft: &mut Draft<'_>, market: &Market) -> CheckResult {
-        let is_bought = draft.request.kind == OrderKind::Market && draft.request.side == Side::Buy;
-        if market.rules.status.is_auction() && is_bought {
-            let upper = market.upper_price(self.now);
+        if draft.is_market_in_auction(market.rules.status) && draft.request.side == Side::Buy {
+            let upper = market.upper_price(draft.request.time_in_force, self.now);
             draft.price = upper.ok_or(RejectReason::NoUpperPrice)?;
         }
         Ok(())
@@ -289,7 +293,7 @@ impl Engine {
         };
         let free = row.map_or(Amount::ZERO, |row| self.ledger.entry(row).balance.free);
         assert!(free >= Amount::ZERO, "an account owes");
-        if new.kind == OrderKind::Market && !market.rules.status.is_auction() {
+        if new.kind == OrderKind::Market && !draft.is_market_in_auction(market.rules.status) {
             let fitted = self.check_market_funds(new, draft.reserved_rate, market, free)?;
             return Ok((Amount::ZERO, fitted));
         }
@@ -382,7 +386,12 @@ impl Market {
     }
 
     /// Returns the highest price that a market buy may pay in an auction, if any rule limits it (§11).
-    fn upper_price(&self, now: Stamp) -> Option<Price> {
+    fn upper_price(&self, time_in_force: TimeInForce, now: Stamp) -> Option<Price> {
+        let daily = self.day().map(|day| day.highest_price).filter(|price| !price.is_zero());
+        // The other limits will move with the price until the close.
+        if time_in_force == TimeInForce::AtClose && daily.is_some() {
+            return daily;
+        }
         let (filters, rules) = (&self.definition().filters, &self.trading_rules);
         let bound = |present: bool, multiple: u64, middle: Option<Price>| {
             let middle = middle.filter(|_| present && multiple != 0)?;
@@ -401,6 +410,7 @@ impl Market {
                 by_side.bid_multiplier_up,
                 self.filter_price(by_side.average_minutes, now),
             ),
+            daily,
             bound(true, rules.bid_limit_up, self.reference_price(now)),
             bound(band != 0, band.saturating_add(SCALE), self.band_middle(now)),
         ]
@@ -417,7 +427,9 @@ pub(crate) fn is_usual(draft: &Draft<'_>, market: &Market) -> bool {
     let (new, rules) = (draft.request, &market.rules);
     new.kind == OrderKind::Limit
         && new.quantity_unit == QuantityUnit::Base
-        && (1..=Price::MAX.0).contains(&new.price.0)
+        && rules.daily_range.contains(new.price)
+        && new.time_in_force <= rules.last_usual_time_in_force
+        && draft.details.is_none()
         && (1..=Quantity::MAX.0).contains(&new.quantity.0)
         && new.stop_price.is_zero()
         && !new.client_order_id.is_empty()
@@ -432,7 +444,7 @@ pub(crate) fn is_usual(draft: &Draft<'_>, market: &Market) -> bool {
 }
 
 /// Checks the order's fields and their combination (§3.2 and 3).
-fn check_shape(draft: &Draft<'_>) -> CheckResult {
+fn check_shape(draft: &Draft<'_>, market: &Market) -> CheckResult {
     let (new, terms) = (draft.request, &draft.terms);
     let (kind, price) = (new.kind, new.price);
     let needs_price = kind.is_limit() && !draft.is_pegged();
@@ -445,12 +457,16 @@ fn check_shape(draft: &Draft<'_>) -> CheckResult {
     let stopped = stop.is_valid() && !(needs_stop && stop.is_zero());
     require(stopped, RejectReason::InvalidStopPrice)?;
     require(!new.client_order_id.is_empty(), RejectReason::InvalidClientOrderId)?;
+    check_time_in_force(draft, market)?;
     let may_expire =
-        matches!(kind, OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit);
+        matches!(kind, OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit)
+            || (kind == OrderKind::Market
+                && new.time_in_force == TimeInForce::Ioc
+                && market.day().is_some());
     let combines = (new.quantity_unit == QuantityUnit::Base || kind == OrderKind::Market)
         && (kind.is_limit() || price.is_zero())
         && (kind.is_contingent() || stop.is_zero())
-        && (may_expire || new.time_in_force == TimeInForce::Gtc);
+        && (may_expire || new.time_in_force.may_rest());
     require(combines, RejectReason::UnsupportedCombination)?;
     match draft.has_options {
         true => check_shape_of_options(draft),
@@ -462,8 +478,8 @@ fn check_shape(draft: &Draft<'_>) -> CheckResult {
 fn check_shape_of_options(draft: &Draft<'_>) -> CheckResult {
     let (new, terms) = (draft.request, &draft.terms);
     let kind = new.kind;
-    let is_gtc = new.time_in_force == TimeInForce::Gtc;
-    let combines = (terms.iceberg.is_zero() || (kind.is_limit() && is_gtc))
+    let may_rest = new.time_in_force.may_rest();
+    let combines = (terms.iceberg.is_zero() || (kind.is_limit() && may_rest))
         && (terms.trailing_delta == 0 || kind.is_contingent())
         && (terms.peg_level == 0 || draft.is_pegged())
         && terms.peg_level <= PEG_LEVEL_MAX;
@@ -473,13 +489,13 @@ fn check_shape_of_options(draft: &Draft<'_>) -> CheckResult {
     require(!draft.is_pegged() || kind.is_limit(), RejectReason::PegNotForKind)?;
     let suits = match (terms.peg, kind) {
         (PegPrice::Market, OrderKind::LimitMaker) => false,
-        (PegPrice::Primary, OrderKind::Limit) => is_gtc,
+        (PegPrice::Primary, OrderKind::Limit) => may_rest,
         _ => true,
     };
     require(suits, RejectReason::PegNotForCombination)
 }
 
-/// Checks what the instrument and its status allow (§3.4 and 5).
+/// Checks what the instrument allows (§3.4).
 #[inline]
 fn check_allowed(draft: &Draft<'_>, market: &Market) -> CheckResult {
     let (new, rules) = (draft.request, &market.rules);
@@ -498,15 +514,19 @@ fn check_allowed(draft: &Draft<'_>, market: &Market) -> CheckResult {
         require(trails, RejectReason::TrailingStopNotAllowed)?;
         require(!draft.is_pegged() || allows(flag::PEGGED), RejectReason::PeggedNotAllowed)?;
     }
+    Ok(())
+}
+
+/// Checks the status of an instrument without trading days (§3.5).
+#[inline]
+fn check_status(draft: &Draft<'_>, status: InstrumentStatus) -> CheckResult {
+    let new = draft.request;
     let taken_in_auction = || {
         let is_limit = new.kind == OrderKind::Limit && new.time_in_force == TimeInForce::Gtc;
-        let is_market = new.kind == OrderKind::Market && !by_quote;
-        rules.status.is_auction()
-            && !draft.has_options
-            && !draft.is_listed
-            && (is_limit || is_market)
+        let is_market = new.kind == OrderKind::Market && new.quantity_unit == QuantityUnit::Base;
+        status.is_auction() && !draft.has_options && !draft.is_listed && (is_limit || is_market)
     };
-    let is_open = rules.status == InstrumentStatus::Trading || taken_in_auction();
+    let is_open = status == InstrumentStatus::Trading || taken_in_auction();
     require(is_open, RejectReason::MarketClosed)
 }
 

@@ -111,6 +111,10 @@ impl Engine {
                 assert!(removed == Some(index), "order {id} was not collected");
                 collection.is_stale = true;
             }
+            Phase::AwaitingClose => {
+                let removed = market.awaiting_close.remove(&id);
+                assert!(removed == Some(index), "order {id} did not wait for the close");
+            }
             Phase::Running | Phase::Due | Phase::Pending => {}
         }
     }

@@ -9,6 +9,7 @@ use protocol::*;
 pub(crate) struct Draft<'a> {
     pub(crate) request: &'a OrderRequest,
     pub(crate) terms: OrderTerms,
+    pub(crate) details: Option<&'a OrderDetails>,
     /// The effective price: the pegged price, the upper price of a market order in an auction, or else the
     /// limit price.
     pub(crate) price: Price,
@@ -30,6 +31,7 @@ impl<'a> Draft<'a> {
         Draft {
             request,
             terms,
+            details: None,
             price: request.price,
             is_paid: false,
             is_pending: false,
@@ -42,6 +44,13 @@ impl<'a> Draft<'a> {
     #[inline]
     pub(crate) fn is_pegged(&self) -> bool {
         self.terms.peg != PegPrice::None
+    }
+
+    /// Whether it is a market order that waits for the price of an auction.
+    #[inline]
+    pub(crate) fn is_market_in_auction(&self, status: InstrumentStatus) -> bool {
+        self.request.kind == OrderKind::Market
+            && (status.is_auction() || self.request.time_in_force == TimeInForce::AtClose)
     }
 
     /// Returns the prices that filters check: the requested one, then the effective one (§3).

@@ -20,6 +20,8 @@ pub(crate) struct Extra {
     pub(crate) held: Amount,
     /// It is a market order that has a hold to pay from.
     pub(crate) is_funded: bool,
+    /// It has an entry among the details in `Orders`.
+    pub(crate) has_details: bool,
     /// Set for a buy order that pays its commission in the quote asset: the highest rate that it pays.
     pub(crate) reserved_rate: Option<u32>,
     /// The time at which it started trailing; 0 if it has not.
@@ -39,6 +41,7 @@ impl Extra {
             shown: Quantity::ZERO,
             held: Amount::ZERO,
             is_funded: false,
+            has_details: false,
             reserved_rate: None,
             trailing: Stamp(0),
             contract: None,

@@ -73,6 +73,10 @@ impl Engine {
         let has_stop = new.kind.is_contingent() && !new.stop_price.is_zero();
         let stop_fits = !has_stop || grid.fits_price(new.stop_price);
         require(prices_fit && stop_fits, RejectReason::PriceFilter)?;
+        if market.day().is_some() {
+            let are_within = draft.prices().all(|price| market.rules.daily_range.contains(price));
+            require(are_within, RejectReason::DailyPriceLimit)?;
+        }
         let delta = draft.terms.trailing_delta;
         if delta != 0 && market.rules.has(filter::TRAILING_DELTA) {
             let rule = &market.definition().filters.trailing_delta;

@@ -77,7 +77,10 @@ impl Engine {
             self.check_amend_count(index)?;
         } else {
             require(flags & flag::CANCEL_REPLACE != 0, RejectReason::CancelReplaceNotSupported)?;
-            require(self.orders.get(index).phase == Phase::Resting, RejectReason::NotInBook)?;
+            let Order { phase, kind, .. } = *self.orders.get(index);
+            let may_move =
+                matches!(phase, Phase::Resting | Phase::AwaitingClose) && kind.is_limit();
+            require(may_move, RejectReason::NotInBook)?;
         }
         require(!quantity.is_zero(), RejectReason::InvalidQuantity)?;
         require(quantity > consumed, RejectReason::QuantityNotAboveExecuted)?;
@@ -100,7 +103,8 @@ impl Engine {
     fn check_in_place_of(&mut self, index: OrderIndex, request: &OrderRequest) -> CheckResult {
         let Order { owner, kind, side, remaining, .. } = *self.orders.get(index);
         let terms = self.orders.extra(index).map_or(OrderTerms::NONE, |extra| extra.terms);
-        let mut draft = Draft::new(request, terms);
+        let details = self.orders.details(index).copied();
+        let mut draft = Draft { details: details.as_ref(), ..Draft::new(request, terms) };
         let (counts, consumed) = (draft.counts(), self.orders.consumed(index));
 
         let owned = self.orders.owned_mut(owner);
@@ -131,7 +135,9 @@ impl Engine {
         let iceberg = self.orders.extra(index).map_or(Quantity::ZERO, |extra| extra.terms.iceberg);
         self.check_value([price].into_iter(), open, iceberg)?;
         let market = self.venue.market(order.instrument).expect("the instrument was checked");
-        let takes = !market.is_collecting() && market.is_reached_in_place_of(order, price);
+        let takes = order.phase == Phase::Resting
+            && !market.is_collecting()
+            && market.is_reached_in_place_of(order, price);
         self.check_replacement(order, self.orders.held(index), (price, open, total), takes)
     }
 }

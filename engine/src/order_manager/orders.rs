@@ -11,7 +11,7 @@ use crate::order_manager::table::{NONE, Table, mix};
 use crate::prefetch::prefetch;
 use alloc::vec::Vec;
 use core::ops::Range;
-use protocol::command::{ClientOrderId, OrderRequest};
+use protocol::command::{ClientOrderId, OrderDetails, OrderRequest};
 use protocol::{
     AccountId, Amount, InstrumentId, OrderId, OrderKind, OrderStatus, Price, Quantity,
     QuantityUnit, Side, Stamp, StpMode, TimeInForce,
@@ -180,6 +180,8 @@ pub(crate) struct Orders {
     cold: Vec<OrderCold>,
     extras: Vec<Extra>,
     free_extras: Vec<u32>,
+    /// Parallel to `extras`, as far as orders with details have needed it.
+    details: Vec<OrderDetails>,
     links: Vec<OrderLinks>,
     by_client_id: Chains,
     owners: Vec<OwnerOrders>,
@@ -444,6 +446,19 @@ impl Orders {
         }
     }
 
+    pub(crate) fn details(&self, index: OrderIndex) -> Option<&OrderDetails> {
+        let has_details = self.extra(index)?.has_details;
+        has_details.then(|| &self.details[self.get(index).extra as usize])
+    }
+
+    /// The order must have an `Extra`.
+    pub(crate) fn set_details(&mut self, index: OrderIndex, details: &OrderDetails) {
+        self.extra_mut(index).expect("an order with details has an extra").has_details = true;
+        self.details.resize(self.extras.len(), OrderDetails::NONE);
+        let at = self.get(index).extra as usize;
+        self.details[at] = *details;
+    }
+
     /// Returns the visible quantity of a resting order.
     #[inline]
     pub(crate) fn shown(&self, index: OrderIndex) -> Quantity {
@@ -492,6 +507,29 @@ impl Orders {
         let indexes: Vec<OrderIndex> = core::iter::successors(first.some(), next).collect();
         assert!(indexes.len() == count as usize, "{} of {count} orders are listed", indexes.len());
         indexes
+    }
+
+    /// Returns the open orders of an instrument, in arbitrary order.
+    pub(crate) fn of_instrument(
+        &self,
+        instrument: InstrumentId,
+    ) -> impl Iterator<Item = OrderIndex> {
+        let owners = (0..self.owners.len() as u32)
+            .filter(move |owner| self.owned(*owner).owner.instrument == instrument);
+        owners.flat_map(|owner| self.of_owner(owner))
+    }
+
+    /// Lets the quantities that were traded on an instrument today count for another day.
+    pub(crate) fn move_daily_volumes(&mut self, instrument: InstrumentId, day: u32) {
+        for owned in self.owners.iter_mut().filter(|owned| owned.owner.instrument == instrument) {
+            owned.traded = DailyVolume { day, quantity: owned.traded.on(self.day) };
+        }
+    }
+
+    pub(crate) fn clear_daily_volumes(&mut self, instrument: InstrumentId) {
+        for owned in self.owners.iter_mut().filter(|owned| owned.owner.instrument == instrument) {
+            owned.traded.quantity = Amount::ZERO;
+        }
     }
 
     /// Returns all open orders, in arbitrary order.

@@ -11,6 +11,7 @@ use crate::order_manager::check::{CheckedOrder, is_usual};
 use crate::order_manager::draft::Draft;
 use crate::order_manager::extra::Extra;
 use crate::order_manager::orders::Owner;
+use crate::order_manager::risk::DailyVolume;
 use crate::order_manager::table::NONE;
 use protocol::command::*;
 use protocol::event::*;
@@ -20,7 +21,7 @@ use protocol::*;
 #[inline(always)]
 fn rests_at_once(request: &OrderRequest, market: &Market) -> bool {
     request.kind.is_limit()
-        && request.time_in_force == TimeInForce::Gtc
+        && request.time_in_force.may_rest()
         && !market.is_reached_by(request.side, request.price)
 }
 
@@ -38,7 +39,7 @@ impl Engine {
             self.place(&draft, checked, out);
             return Ok(());
         }
-        self.any_order(&new.request, &OrderTerms::NONE, new.dry_run, out)
+        self.any_order(&new.request, &OrderTerms::NONE, None, new.dry_run, out)
     }
 
     pub(crate) fn new_order_with_terms(
@@ -46,13 +47,26 @@ impl Engine {
         new: &NewOrderWithTerms,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        self.any_order(&new.request, &new.terms, new.dry_run, out)
+        self.any_order(&new.request, &new.terms, None, new.dry_run, out)
+    }
+
+    pub(crate) fn new_order_with_details(
+        &mut self,
+        new: &NewOrderWithDetails,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        let NewOrderWithDetails { plain, details, is_restored } = new;
+        if *is_restored {
+            return self.restore_order(plain, Some(details), out);
+        }
+        self.any_order(&plain.request, &plain.terms, Some(details), plain.dry_run, out)
     }
 
     #[cold]
     pub(crate) fn restore_order(
         &mut self,
         new: &NewOrderWithTerms,
+        details: Option<&OrderDetails>,
         out: &mut EventBuffer,
     ) -> CheckResult {
         use protocol::instrument::filter::{
@@ -62,7 +76,8 @@ impl Engine {
         let definition =
             *self.venue.market(instrument).ok_or(RejectReason::UnknownInstrument)?.definition();
         require(!new.dry_run, RejectReason::UnsupportedCombination)?;
-        let (mut relaxed, mut draft) = (definition, Draft::new(&new.request, new.terms));
+        let mut draft = Draft { details, ..Draft::new(&new.request, new.terms) };
+        let mut relaxed = definition;
         relaxed.filters.present &= !(MIN_NOTIONAL | NOTIONAL);
         // In an auction, the other two limit what a market order may pay.
         if new.request.kind.is_limit() {
@@ -80,10 +95,11 @@ impl Engine {
         &mut self,
         request: &OrderRequest,
         terms: &OrderTerms,
+        details: Option<&OrderDetails>,
         dry_run: bool,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        let mut draft = Draft::new(request, *terms);
+        let mut draft = Draft { details, ..Draft::new(request, *terms) };
         if dry_run {
             return self.test_order(&mut draft, out);
         }
@@ -113,7 +129,10 @@ impl Engine {
     ) {
         let request = draft.request;
         let market = self.venue.market_mut(request.instrument);
-        if draft.has_options || market.is_collecting() {
+        if draft.has_options
+            || market.is_collecting()
+            || request.time_in_force == TimeInForce::AtClose
+        {
             let index = self.accept(&{ *draft }, checked.owner, OrderListId::NONE, out);
             self.hold_and_begin(index, out);
             return;
@@ -122,9 +141,10 @@ impl Engine {
         self.last_order = self.last_order.next();
         let order = self.last_order;
         let index = self.orders.insert(order, owner, checked.client_id_hash, request);
-        if draft.reserved_rate.is_some() {
+        if draft.reserved_rate.is_some() || draft.details.is_some() {
             let extra = Extra::of_draft(draft, OrderListId::NONE);
             self.orders.add_extra(index, Extra { held: checked.hold, ..extra });
+            self.add_details(index, draft.details, out);
         }
         self.venue.accounts[request.account.0 as usize].count(request.kind, OrderTerms::NONE, 1);
         let market = self.venue.market_mut(request.instrument);
@@ -173,11 +193,12 @@ impl Engine {
         let execution = self.venue.market_mut(request.instrument).next_execution();
         if !draft.has_options && list == OrderListId::NONE {
             let market = self.venue.market_mut(request.instrument);
-            if request.kind == OrderKind::Market && market.is_collecting() {
+            if draft.is_market_in_auction(market.rules.status) {
                 self.accept_collected(index, draft);
-            } else if draft.reserved_rate.is_some() {
+            } else if draft.reserved_rate.is_some() || draft.details.is_some() {
                 self.orders.add_extra(index, Extra::of_draft(draft, list));
             }
+            self.add_details(index, draft.details, out);
             out.emit(OrderAccepted { order, execution, request: *request });
         } else {
             let mut event = OrderAcceptedWithTerms {
@@ -190,9 +211,23 @@ impl Engine {
                 is_pending: draft.is_pending,
             };
             self.accept_extra(index, draft, list, &mut event);
+            self.add_details(index, draft.details, out);
             out.emit(event);
         }
         index
+    }
+
+    #[inline(always)]
+    fn add_details(
+        &mut self,
+        index: OrderIndex,
+        details: Option<&OrderDetails>,
+        out: &mut EventBuffer,
+    ) {
+        if let Some(details) = details {
+            self.orders.set_details(index, details);
+            out.emit(OrderDetailsSet { order: self.orders.get(index).id, details: *details });
+        }
     }
 
     /// Gives a market order in an auction its upper price, from which its hold is computed.
@@ -230,7 +265,11 @@ impl Engine {
         }
         let [base, quote] =
             [market.base, market.quote].map(|asset| self.ledger.row(owner.account, asset));
-        self.orders.add_owner(owner, base, quote)
+        let added = self.orders.add_owner(owner, base, quote);
+        if market.day().is_some() {
+            self.orders.owned_mut(added).traded.day = DailyVolume::TRADING_DAY;
+        }
+        added
     }
 
     #[cold]
@@ -243,13 +282,15 @@ impl Engine {
         self.begin(index, out);
     }
 
-    /// Starts an order: it waits for its trigger, joins an auction, or is matched.
+    /// Starts an order: it waits for its trigger or the close, joins an auction, or is matched.
     #[cold]
     pub(crate) fn begin(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Order { id, instrument, kind, phase, .. } = *self.orders.get(index);
         assert!(phase == Phase::Running, "order {id} begins, but is {phase:?}");
         if kind.is_contingent() {
             self.wait(index);
+        } else if self.orders.cold(index).time_in_force == TimeInForce::AtClose {
+            self.await_close(index, out);
         } else if self.venue.market_mut(instrument).is_collecting() {
             self.join_auction(index);
         } else {
@@ -303,7 +344,7 @@ impl Engine {
         let Order { instrument, side, kind, .. } = *self.orders.get(index);
         if !kind.is_limit() {
             self.expire(index, CloseReason::NoLiquidity, out);
-        } else if time_in_force != TimeInForce::Gtc {
+        } else if !time_in_force.may_rest() {
             self.expire(index, CloseReason::ImmediateOrCancel, out);
         } else {
             let level = self.rest(index);

@@ -17,17 +17,19 @@ pub(crate) struct DailyVolume {
 }
 
 impl DailyVolume {
+    /// The day of an instrument with trading days. No UTC day is later, so midnight does not restart its count.
+    pub(crate) const TRADING_DAY: u32 = u32::MAX;
+
     #[inline]
     pub(crate) fn add(&mut self, day: u32, quantity: Quantity) {
-        if self.day != day {
-            assert!(self.day < day, "day {day} comes after day {}", self.day);
+        if self.day < day {
             *self = DailyVolume { day, quantity: Amount::ZERO };
         }
         self.quantity += quantity.into();
     }
 
     pub(crate) fn on(&self, day: u32) -> Amount {
-        if self.day == day { self.quantity } else { Amount::ZERO }
+        if self.day >= day { self.quantity } else { Amount::ZERO }
     }
 }
 

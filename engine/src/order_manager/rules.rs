@@ -1,8 +1,9 @@
 //! An instrument's definition, precomputed for order checks: limits, and step sizes that need no division.
 
+use crate::matching::reference::DailyRange;
 use crate::order_manager::divisor::Divisor;
 use protocol::instrument::{LotSize, PriceFilter, filter};
-use protocol::{InstrumentDefinition, InstrumentStatus, Price, Quantity};
+use protocol::{InstrumentDefinition, InstrumentStatus, Price, Quantity, TimeInForce};
 
 /// The minimum, maximum and step of a price or quantity. A disabled check accepts everything.
 #[derive(Debug, Clone, Copy)]
@@ -69,7 +70,7 @@ impl Grid {
     }
 }
 
-/// **Invariants:** always matches the market's definition.
+/// **Invariants:** always matches the market's definition, trading rules and trading day.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rules {
     pub(crate) status: InstrumentStatus,
@@ -83,8 +84,11 @@ pub(crate) struct Rules {
     pub(crate) price: Grid,
     pub(crate) lots: Grid,
     pub(crate) market_lots: Grid,
-    /// A price range or a volatility band limits the prices at which orders execute.
+    /// A price range, a volatility band or the daily limit restricts the prices at which orders execute.
     pub(crate) has_price_limits: bool,
+    pub(crate) daily_range: DailyRange,
+    /// The times in force up to this one need no further check.
+    pub(crate) last_usual_time_in_force: TimeInForce,
 }
 
 impl Rules {
@@ -104,6 +108,8 @@ impl Rules {
                 &filters.market_lot_size,
             ),
             has_price_limits: false,
+            daily_range: DailyRange::default(),
+            last_usual_time_in_force: TimeInForce::Fok,
         }
     }
 

@@ -82,6 +82,8 @@ impl Engine {
             let market = market.ok_or_else(|| format!("order {id} has no instrument"))?;
             let may_be_empty = order.phase == Phase::Pending;
             hold!(may_be_empty || !remaining.is_zero(), "order {id} is open for nothing");
+            let needs_days = self.orders.cold(index).time_in_force.needs_trading_days();
+            hold!(!needs_days || market.day().is_some(), "order {id} has no trading day");
             let held = self.orders.held(index);
             if self.orders.extra(index).is_some() {
                 let due = self.required_hold(index);
@@ -142,6 +144,7 @@ impl Engine {
             if market.contract.is_none() {
                 located += market.stops.by_order().len() + market.trailing.by_order().len();
             }
+            located += market.awaiting_close.len();
             if let Some(collection) = &market.collection {
                 located += collection.buys.len() + collection.sells.len();
             }

@@ -25,9 +25,11 @@ use protocol::calendar::{TradingCalendar, TradingCalendarSet};
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::event::{
     AssetDefined, BalanceChanged, BnbBurnSet, CalendarSet, ConfigurationRecorded,
-    DelistingScheduled, InstrumentDelisted, KeyAdded, KillSwitchSet, OrderListAccepted,
-    RateLimitSet, RiskLimitsSet, SyntheticHistorySet, TradingRulesSet, TransferExecuted,
+    DelistingScheduled, InstrumentDelisted, KeyAdded, KillSwitchSet, OrderDetailsSet,
+    OrderListAccepted, RateLimitSet, RiskLimitsSet, SyntheticHistorySet, TradingRulesSet,
+    TransferExecuted,
 };
+use protocol::trading_day::TradingDaySet;
 use protocol::*;
 
 /// The number of records whose memory is prefetched before the first of them is loaded.
@@ -82,6 +84,7 @@ impl Engine {
         let (mut orders, mut extras) = (DeferredRecords::default(), BTreeMap::new());
         let (mut times, mut terms) = (DeferredRecords::default(), DeferredRecords::default());
         let mut reserved_rates = DeferredRecords::default();
+        let mut details = DeferredRecords::default();
         for view in records {
             let view = view?;
             if view.is::<OrderState>() {
@@ -98,6 +101,8 @@ impl Engine {
                 terms.note(&view);
             } else if view.is::<ReservedRateState>() {
                 reserved_rates.note(&view);
+            } else if view.is::<OrderDetailsSet>() {
+                details.note(&view);
             } else if engine.load_record(&view)?.is_none() {
                 return Err(LoadError::Inconsistent { offset: view.offset });
             }
@@ -115,6 +120,11 @@ impl Engine {
         reserved_rates.in_batches(bytes, |batch| {
             batch.iter().try_for_each(|(offset, state)| {
                 engine.load_reserved_rate(state).ok_or(LoadError::Inconsistent { offset: *offset })
+            })
+        })?;
+        details.in_batches(bytes, |batch| {
+            batch.iter().try_for_each(|(offset, set)| {
+                engine.load_details(set).ok_or(LoadError::Inconsistent { offset: *offset })
             })
         })?;
         times.in_batches(bytes, |batch| engine.load_times(batch))?;
@@ -260,6 +270,8 @@ impl Engine {
         } else if view.is::<TradingCalendarSet>() {
             let TradingCalendarSet { instrument, calendar } = view.decode()?;
             self.load_calendar(instrument, calendar)
+        } else if view.is::<TradingDaySet>() {
+            self.load_day(&view.decode()?)
         } else if view.is::<event::CommissionAssetSet>() {
             self.venue.charges_in_quote = view.decode::<event::CommissionAssetSet>()?.is_quote;
             true
@@ -312,8 +324,10 @@ impl Engine {
             true
         } else if view.is::<DayTradedState>() {
             let DayTradedState { account, instrument, day, quantity } = view.decode()?;
-            let is_today = day == day_of(self.now);
-            let known = is_today && knows(self, instrument) && knows_account(self, account);
+            let has_days =
+                self.venue.market(instrument).is_some_and(|market| market.day().is_some());
+            let today = if has_days { DailyVolume::TRADING_DAY } else { day_of(self.now) };
+            let known = day == today && knows(self, instrument) && knows_account(self, account);
             if known {
                 let owner = Owner { account, instrument };
                 let found = self.orders.find_owner(owner);
@@ -352,6 +366,28 @@ impl Engine {
         self.venue.market_mut(instrument).calendar = Some(Box::new(calendar));
         self.venue.scheduled.insert(instrument);
         true
+    }
+
+    /// Returns false if the day is impossible for its instrument.
+    fn load_day(&mut self, &TradingDaySet { instrument, day }: &TradingDaySet) -> bool {
+        let Some(market) = self.venue.market(instrument) else { return false };
+        let fits = market.calendar().has_day_ends()
+            && day.status() == market.rules.status
+            && (day.needs_auction || !day.is_halted)
+            && day.lowest_price <= day.highest_price
+            && day.lowest_price.is_zero() == day.highest_price.is_zero()
+            && day.highest_price.is_valid();
+        if fits {
+            self.venue.market_mut(instrument).set_day(day);
+        }
+        fits
+    }
+
+    fn load_details(&mut self, set: &OrderDetailsSet) -> Option<()> {
+        let index = self.orders.find(set.order)?;
+        self.orders.extra(index)?;
+        self.orders.set_details(index, &set.details);
+        Some(())
     }
 
     fn load_instrument(&mut self, state: &InstrumentState) -> Option<()> {
@@ -503,6 +539,10 @@ impl Engine {
                 OrderPlace::PendingInQueue => {
                     self.orders.slab.get_mut(index).phase = Phase::Pending;
                     self.triggered.push_back(order);
+                }
+                OrderPlace::AwaitingClose => {
+                    self.orders.slab.get_mut(index).phase = Phase::AwaitingClose;
+                    market.awaiting_close.insert(order, index);
                 }
                 OrderPlace::Auction => {
                     self.orders.slab.get_mut(index).phase = Phase::Collected;

@@ -123,7 +123,7 @@ impl Engine {
     pub(crate) fn save_day(&self, owned: &OwnerOrders, out: &mut Vec<u8>) {
         let Owner { account, instrument } = owned.owner;
         let DailyVolume { day, quantity } = owned.traded;
-        if day == self.orders.day && !quantity.is_zero() {
+        if day >= self.orders.day && !quantity.is_zero() {
             encode(&DayTradedState { account, instrument, day, quantity }, out);
         }
     }
@@ -159,6 +159,7 @@ impl Engine {
             for (_, index, _) in market.trailing.by_order() {
                 save(index);
             }
+            market.awaiting_close.values().for_each(|index| save(*index));
             if let Some(collection) = &market.collection {
                 let collected = collection.buys.values().chain(collection.sells.values());
                 collected.for_each(|index| save(*index));
@@ -209,6 +210,9 @@ impl Engine {
         if let Some(rate) = extra.reserved_rate {
             encode(&ReservedRateState { order: order.id, rate }, out);
         }
+        if let Some(&details) = self.orders.details(index) {
+            encode(&event::OrderDetailsSet { order: order.id, details }, out);
+        }
         if let Some(terms) = extra.contract {
             let (account, instrument) = (order.account, order.instrument);
             encode(&futures::ContractTermsSet { order: order.id, account, instrument, terms }, out);
@@ -231,6 +235,7 @@ impl Engine {
                 Phase::Due => OrderPlace::TriggerQueue,
                 Phase::Trailing => OrderPlace::Trailing,
                 Phase::Collected => OrderPlace::Auction,
+                Phase::AwaitingClose => OrderPlace::AwaitingClose,
                 Phase::Pending => match self.list_of(index).and_then(OrderList::queued) {
                     Some(queued) if queued == order.id => OrderPlace::PendingInQueue,
                     _ => OrderPlace::Pending,
@@ -295,6 +300,9 @@ fn save_regulation(market: &Market, out: &mut Vec<u8>) {
             encode(&calendar::TradingCalendarSet { instrument, calendar: *calendar }, out);
         }
         None => {}
+    }
+    if let Some(&day) = market.day() {
+        encode(&trading_day::TradingDaySet { instrument, day }, out);
     }
     for Bucket { open, count, sum } in market.buckets.buckets.iter().copied() {
         let sum = Amount(i128::try_from(sum).unwrap_or(i128::MAX));

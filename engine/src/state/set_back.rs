@@ -5,7 +5,7 @@ use crate::engine::Engine;
 use crate::futures::records::{ContractState, PositionsState};
 use crate::mirror::mirrored::SourceEntryState;
 use crate::order_manager::closed_client_ids::ClosedNameState;
-use crate::order_manager::risk::day_of;
+use crate::order_manager::risk::{DailyVolume, day_of};
 use crate::state::snapshot::*;
 use alloc::vec::Vec;
 use protocol::record::encode;
@@ -22,7 +22,9 @@ impl Engine {
         for view in Records::new(&state) {
             set_back(&view?, now, self.now.0 - now.0, &mut out)?;
         }
-        Engine::load(&out)
+        let mut engine = Engine::load(&out)?;
+        engine.set_trading_dates_back();
+        Ok(engine)
     }
 }
 
@@ -46,7 +48,11 @@ fn set_back(
             }
             encode(&state, out);
         }
-        DayTradedState::KIND => encode(&DayTradedState { day: day_of(now), ..view.decode()? }, out),
+        DayTradedState::KIND
+            if view.decode::<DayTradedState>()?.day != DailyVolume::TRADING_DAY =>
+        {
+            encode(&DayTradedState { day: day_of(now), ..view.decode()? }, out);
+        }
         ClosedNameState::KIND => {
             let state: ClosedNameState = view.decode()?;
             encode(&ClosedNameState { closed: state.closed.min(now), ..state }, out);

@@ -1,7 +1,7 @@
 //! The snapshot format of the state, and its hash. The format is canonical: equal states have equal bytes.
 //!
 //! A snapshot consists of records in this order: header, promotions, fence, gateway slots, assets, instruments (each with its
-//! per-minute totals, trading rules, calendar, buckets, synthetic history, price model, delisting and auction), accounts
+//! per-minute totals, trading rules, calendar, trading day, buckets, synthetic history, price model, delisting and auction), accounts
 //! (each with its choice to pay in BNB), mirrors, keys, rate limits,
 //! risk limits, kill switches, the commission asset, transfers, key changes, the recorded configuration, FIX connections,
 //! balances, futures (contracts, accounts with their positions, algo orders), today's traded
@@ -119,12 +119,14 @@ pub enum OrderPlace {
     PendingInQueue,
     /// A market order that waits outside the book for the end of an auction.
     Auction,
+    /// Waits for the final auction. The schema hash leaves it out, so older snapshots still open.
+    AwaitingClose,
 }
 
 impl OrderPlace {
-    const ALL: [OrderPlace; 7] = {
+    const ALL: [OrderPlace; 8] = {
         use OrderPlace::*;
-        [Book, Stops, TriggerQueue, Trailing, Pending, PendingInQueue, Auction]
+        [Book, Stops, TriggerQueue, Trailing, Pending, PendingInQueue, Auction, AwaitingClose]
     };
 }
 protocol::plain_words!(OrderPlace);
@@ -143,6 +145,7 @@ impl protocol::record::Schema for OrderPlace {
             "Pending",
             "PendingInQueue",
             "Auction",
+            "AwaitingClose",
         ],
     };
 }
@@ -362,6 +365,8 @@ impl Engine {
         RecordLayout::of::<calendar::TradingCalendarSet>(),
         RecordLayout::of::<event::CommissionAssetSet>(),
         RecordLayout::of::<ReservedRateState>(),
+        RecordLayout::of::<trading_day::TradingDaySet>(),
+        RecordLayout::of::<event::OrderDetailsSet>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -379,6 +384,7 @@ impl Engine {
         const RULES_12_KINDS: usize = 45;
         const RULES_13_KINDS: usize = 46;
         const RULES_15_KINDS: usize = 48;
+        const RULES_18_KINDS: usize = 51;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
@@ -393,6 +399,7 @@ impl Engine {
                 schemas()[RULES_13_KINDS - 1]
             }
             rules::RULES_EPOCHS..rules::RULES_STOCK_EXCHANGE => schemas()[RULES_15_KINDS - 1],
+            rules::RULES_STOCK_EXCHANGE => schemas()[RULES_18_KINDS - 1],
             _ => Engine::STATE_SCHEMA,
         }
     }

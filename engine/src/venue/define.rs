@@ -96,8 +96,9 @@ impl Engine {
         if let Some(id) = existing {
             let market = self.venue.market_mut(id);
             let current = market.definition();
-            // Auctions start and end only through `SetInstrumentStatus`.
-            let has_phase = market.is_collecting() || definition.status.is_auction();
+            // Auctions, and all phases of a trading day, start and end only through `SetInstrumentStatus`.
+            let has_phase =
+                market.is_collecting() || definition.status.is_auction() || market.day().is_some();
             if has_phase && current.status != definition.status {
                 return Err(RejectReason::InvalidDefinition);
             }

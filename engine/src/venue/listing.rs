@@ -9,6 +9,7 @@ use protocol::event::{DelistingScheduled, InstrumentDelisted, SyntheticHistorySe
 use protocol::instrument::SyntheticHistory;
 use protocol::price_model::{PriceModel, PriceModelSet, SetPriceModel};
 use protocol::rules::{RULES_BNB, RULES_JOINT_PRICES, RULES_PRICE_MODELS};
+use protocol::trading_day::TradingDay;
 use protocol::*;
 
 impl Engine {
@@ -84,7 +85,10 @@ impl Engine {
     pub(crate) fn delist(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
         self.venue.schedule_delisting(instrument, Stamp::NEVER);
         let market = self.venue.market_mut(instrument);
-        if market.rules.status != InstrumentStatus::Break {
+        if let Some(&day) = market.day() {
+            let day = TradingDay { phase: InstrumentStatus::Break, is_halted: false, ..day };
+            self.enter_phase(instrument, day, false, out);
+        } else if market.rules.status != InstrumentStatus::Break {
             self.change_phase(instrument, InstrumentStatus::Break, out);
         }
         self.venue.market_mut(instrument).is_delisted = true;

@@ -115,6 +115,7 @@ impl Engine {
         let calendar = TradingCalendar::weekly_in_utc(set.entries);
         let instrument = self.replace_calendar(&set.symbol, &calendar)?;
         out.emit(CalendarSet { instrument, entries: set.entries });
+        self.remove_trading_days(instrument, out);
         Ok(())
     }
 
@@ -126,11 +127,23 @@ impl Engine {
         require(self.rules >= rules::RULES_STOCK_EXCHANGE, RejectReason::UnknownRules)?;
         let instrument = self.replace_calendar(&set.symbol, &set.calendar)?;
         out.emit(TradingCalendarSet { instrument, calendar: set.calendar });
+        self.remove_trading_days(instrument, out);
+        self.start_calendar(instrument, set, out);
+        Ok(())
+    }
+
+    /// Enters the calendar's current phase, if the command asks for that.
+    pub(crate) fn start_calendar(
+        &mut self,
+        instrument: InstrumentId,
+        set: &SetTradingCalendar,
+        out: &mut EventBuffer,
+    ) {
         // The first tick of a log applies no calendar, so a change before it would be missed.
         if self.last_tick == Stamp(0) {
             self.last_tick = self.now;
         }
-        let Some(status) = set.calendar.status_at(self.now) else { return Ok(()) };
+        let Some(status) = set.calendar.status_at(self.now) else { return };
         let market = self.venue.market_mut(instrument);
         // A volatility auction is a part of the trading hours, and ends by itself.
         let current = match market.rules.status {
@@ -140,7 +153,6 @@ impl Engine {
         if set.enters_phase && status != current && !market.is_delisted {
             self.change_phase(instrument, status, out);
         }
-        Ok(())
     }
 
     fn replace_calendar(
@@ -151,8 +163,13 @@ impl Engine {
         let instrument = self.spot_instrument_of(symbol)?;
         require(calendar.is_valid(), RejectReason::InvalidDefinition)?;
         let market = self.venue.market_mut(instrument);
-        let current = market.calendar.as_deref().unwrap_or(&TradingCalendar::NONE);
-        require(current != calendar, RejectReason::NoChange)?;
+        require(market.calendar() != calendar || market.day().is_some(), RejectReason::NoChange)?;
+        self.store_calendar(instrument, calendar);
+        Ok(instrument)
+    }
+
+    pub(crate) fn store_calendar(&mut self, instrument: InstrumentId, calendar: &TradingCalendar) {
+        let market = self.venue.market_mut(instrument);
         if *calendar == TradingCalendar::NONE {
             market.calendar = None;
             let removed = self.venue.scheduled.remove(&instrument);
@@ -161,15 +178,17 @@ impl Engine {
             market.calendar = Some(Box::new(*calendar));
             self.venue.scheduled.insert(instrument);
         }
-        Ok(instrument)
     }
 
-    pub(super) fn instrument_of(&self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
+    pub(crate) fn instrument_of(&self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
         self.venue.instrument_named(symbol).ok_or(RejectReason::UnknownInstrument)
     }
 
     /// Contracts have no trading rules and no calendars.
-    fn spot_instrument_of(&mut self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
+    pub(crate) fn spot_instrument_of(
+        &mut self,
+        symbol: &Symbol,
+    ) -> Result<InstrumentId, RejectReason> {
         let instrument = self.instrument_of(symbol)?;
         match self.venue.market_mut(instrument).contract {
             None => Ok(instrument),
@@ -199,6 +218,9 @@ impl Engine {
                 }
                 Some(calendar) => out.emit(TradingCalendarSet { instrument, calendar: *calendar }),
                 None => {}
+            }
+            if let Some(&day) = market.day() {
+                out.emit(trading_day::TradingDaySet { instrument, day });
             }
             if let Some(collection) = &market.collection {
                 out.emit(collection.indication);

@@ -201,7 +201,7 @@ impl Activity {
 
     /// The order of the lists is part of the saved format.
     pub(crate) fn lists(&mut self) -> impl Iterator<Item = &mut Blocks> {
-        self.closed.lists().into_iter().chain([
+        self.closed.lists().chain([
             self.fills.blocks(),
             self.outcomes.blocks(),
             self.prevented.blocks(),

@@ -11,19 +11,24 @@ use protocol::record::mix;
 use protocol::{AccountId, InstrumentId, OrderId, Stamp};
 
 use crate::order::Order;
-use crate::order_rows::PackedOrder;
+use crate::order_rows::{DetailedOrder, PackedOrder};
 use crate::row_index::RowIndex;
 
 /// Most searches are for an order that has just closed, and need no index.
 const SCANNED_KEYS: u64 = 32;
+
+/// The values of [`ClosedKey::list`].
+const COMPLETE: u8 = 0;
+const PACKED: u8 = 1;
+const DETAILED: u8 = 2;
 
 part! {
     /// The row that every closed order has, in the order of closing.
     pub struct ClosedKey {
         pub order: OrderId,
         pub name_hash: u32,
-        /// Which of the two lists has the order, and its number there.
-        pub is_packed: bool,
+        /// Which list has the order, and its number there.
+        pub list: u8,
         pub row: u64,
         /// The latest time at which this order or an earlier closed one was placed.
         pub last_placed: Stamp,
@@ -67,7 +72,7 @@ impl SearchBy {
     }
 }
 
-/// **Invariants:** each kept key's row is kept too, because all three lists have the same limit.
+/// **Invariants:** each kept key's row is kept too, because all lists have the same limit.
 #[derive(Debug, Clone)]
 pub(crate) struct ClosedOrders {
     owner: (AccountId, InstrumentId),
@@ -75,6 +80,9 @@ pub(crate) struct ClosedOrders {
     packed: RowList<PackedOrder>,
     /// The orders that packing would change.
     complete: RowList<Order>,
+    detailed: RowList<DetailedOrder>,
+    /// Whether `detailed` is among the saved lists. It is not until it is used, so older views keep their form.
+    pub(crate) has_details: bool,
     last_placed: Stamp,
     /// Client order ids that an open order has given up, each with the number of the next key at that time.
     forgotten: Vec<(ClientOrderId, u64)>,
@@ -89,6 +97,8 @@ impl ClosedOrders {
             keys: RowList::new(orders_max),
             packed: RowList::new(orders_max),
             complete: RowList::new(orders_max),
+            detailed: RowList::new(orders_max),
+            has_details: false,
             last_placed: Stamp(0),
             forgotten: Vec::new(),
             indexes: RefCell::new([None, None]),
@@ -97,19 +107,23 @@ impl ClosedOrders {
 
     #[inline]
     pub(crate) fn push(&mut self, order: &Order, name: NameHash) {
-        let packed = PackedOrder::of(order);
-        let row = if let Some(packed) = &packed {
+        let list = if let Some(packed) = &PackedOrder::of(order) {
             self.packed.push(packed);
-            self.packed.numbers().end - 1
+            PACKED
+        } else if order.details.is_some() {
+            self.has_details = true;
+            self.detailed.push(&DetailedOrder(order.clone()));
+            DETAILED
         } else {
             self.complete.push(order);
-            self.complete.numbers().end - 1
+            COMPLETE
         };
+        let row = self.next_row_number(list) - 1;
         self.last_placed = self.last_placed.max(order.created);
         self.keys.push(&ClosedKey {
             order: order.id,
             name_hash: name.0,
-            is_packed: packed.is_some(),
+            list,
             row,
             last_placed: self.last_placed,
             closed: order.updated,
@@ -121,10 +135,19 @@ impl ClosedOrders {
     }
 
     pub(crate) fn order(&self, key: &ClosedKey) -> Option<Order> {
-        if key.is_packed {
-            Some(self.packed.by_number(key.row)?.unpack(key.order, self.owner))
-        } else {
-            self.complete.by_number(key.row)
+        match key.list {
+            PACKED => Some(self.packed.by_number(key.row)?.unpack(key.order, self.owner)),
+            DETAILED => Some(self.detailed.by_number(key.row)?.0),
+            _ => self.complete.by_number(key.row),
+        }
+    }
+
+    #[inline]
+    fn next_row_number(&self, list: u8) -> u64 {
+        match list {
+            PACKED => self.packed.numbers().end,
+            DETAILED => self.detailed.numbers().end,
+            _ => self.complete.numbers().end,
         }
     }
 
@@ -218,8 +241,11 @@ impl ClosedOrders {
         [self.keys.next_row(), self.packed.next_row()]
     }
 
-    pub(crate) const fn lists(&mut self) -> [&mut Blocks; 3] {
+    pub(crate) fn lists(&mut self) -> impl Iterator<Item = &mut Blocks> {
+        let detailed = self.has_details.then_some(self.detailed.blocks());
         [self.keys.blocks(), self.packed.blocks(), self.complete.blocks()]
+            .into_iter()
+            .chain(detailed)
     }
 
     /// Call it when the lists are loaded.
@@ -236,7 +262,8 @@ impl ClosedOrders {
         if let Some(rebuilt) = rebuilt {
             self.fill_holes(rebuilt);
         }
-        if self.keys.lost() + self.packed.lost() + self.complete.lost() == 0 {
+        if self.keys.lost() + self.packed.lost() + self.complete.lost() + self.detailed.lost() == 0
+        {
             return false;
         }
         let count = self.keys.len() + self.keys.lost();
@@ -251,12 +278,12 @@ impl ClosedOrders {
     fn fill_holes(&mut self, rebuilt: &ClosedOrders) {
         self.packed.fill_holes(&rebuilt.packed, |_, row| row);
         self.complete.fill_holes(&rebuilt.complete, |_, row| row);
+        self.detailed.fill_holes(&rebuilt.detailed, |_, row| row);
         // The rebuilt lists begin later, so they number their rows differently.
-        let packed_ahead = self.packed.numbers().end.saturating_sub(rebuilt.packed.numbers().end);
-        let complete_ahead =
-            self.complete.numbers().end.saturating_sub(rebuilt.complete.numbers().end);
+        let ahead = [COMPLETE, PACKED, DETAILED]
+            .map(|list| self.next_row_number(list).saturating_sub(rebuilt.next_row_number(list)));
         self.keys.fill_holes(&rebuilt.keys, |before, key| ClosedKey {
-            row: key.row + if key.is_packed { packed_ahead } else { complete_ahead },
+            row: key.row + ahead[usize::from(key.list)],
             last_placed: before
                 .map_or(key.last_placed, |before| before.last_placed.max(key.last_placed)),
             ..key
@@ -275,11 +302,13 @@ impl ClosedOrders {
             order.created = order.created.min(now);
             order.updated = order.updated.min(now);
         });
-        self.complete.change_all(|order| {
+        let set_back = |order: &mut Order| {
             order.created = order.created.min(now);
             order.updated = order.updated.min(now);
             order.working = order.working.map(|time| time.min(now));
             order.trailing = order.trailing.map(|time| time.min(now));
-        });
+        };
+        self.complete.change_all(set_back);
+        self.detailed.change_all(|DetailedOrder(order)| set_back(order));
     }
 }

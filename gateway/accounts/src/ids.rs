@@ -10,9 +10,14 @@ pub fn is_allowed(id: &ClientOrderId) -> bool {
     id.as_bytes().iter().copied().all(is_spot_character)
 }
 
-/// Whether an existing order may have this id. Releases up to `5ab5ab2` also accepted `.`, `:` and `/`.
+/// Whether an existing order may have this id. Standard FIX also accepts `.`, `:` and `/`.
 pub fn may_exist(id: &ClientOrderId) -> bool {
     id.as_bytes().iter().all(|byte| is_spot_character(*byte) || b".:/".contains(byte))
+}
+
+/// Whether reports can repeat this name. A control character could end a field of FIX.
+pub fn is_customer_account(name: &protocol::command::CustomerAccount) -> bool {
+    !name.as_str().contains(protocol::text::is_hidden)
 }
 
 fn is_spot_character(byte: u8) -> bool {

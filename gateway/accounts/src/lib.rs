@@ -49,8 +49,8 @@ use protocol::command::{
     AccountName, ClientOrderId, KEY_MATERIAL_LENGTH_MAX, VenueLimits, account_permission,
 };
 use protocol::event::{
-    BalanceChanged, FeesSet, KeyAdded, MatchPrevented, OrderAmended, OrderClosed, OrderFilled,
-    OrderListDone,
+    BalanceChanged, FeesSet, KeyAdded, MatchPrevented, OrderAmended, OrderClosed, OrderDetailsSet,
+    OrderFilled, OrderListDone,
 };
 use protocol::futures::{ContractOptionsSet, ContractTerms, ContractTermsSet};
 use protocol::{
@@ -228,6 +228,7 @@ pub struct Accounts {
     /// The terms of the order whose `OrderAccepted` comes next.
     next_terms: Option<ContractTermsSet>,
     next_options: Option<ContractOptionsSet>,
+    next_details: Option<OrderDetailsSet>,
     /// The current command.
     sequence: Sequence,
     /// How far all forced promotions together have moved the ids of income ahead.
@@ -253,6 +254,7 @@ impl Accounts {
             contracts: Contracts::default(),
             next_terms: None,
             next_options: None,
+            next_details: None,
             sequence: Sequence(0),
             skipped_ids: 0,
         }
@@ -390,6 +392,7 @@ impl Accounts {
             Event::OrderAcceptedWithTerms(event) => {
                 self.restore(Order::with_terms(event, stamp));
             }
+            Event::OrderDetailsSet(event) => self.next_details = Some(*event),
             Event::OrderFilled(event) => self.order_filled(event, stamp),
             Event::OrderClosed(event) => self.order_closed(event, stamp),
             Event::OrderTriggered(event) => {
@@ -466,6 +469,9 @@ impl Accounts {
     /// Restores an open order that was accepted before the oldest event that the log still has.
     pub fn restore(&mut self, mut order: Order) {
         order.contract = self.take_terms(&mut order);
+        if let Some(set) = self.next_details.take_if(|set| set.order == order.id) {
+            order.details = Some(Box::new(set.details));
+        }
         let (id, name) = (order.id, order.client_order_id);
         let Some(account) = self.accounts.get_mut(order.account) else { return };
         if order.is_of_list() {

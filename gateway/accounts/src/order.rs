@@ -1,6 +1,6 @@
 //! The state of one order of an account, built from its events.
 
-use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};
+use protocol::command::{ClientOrderId, OrderDetails, OrderRequest, OrderTerms};
 use protocol::event::{
     MatchPrevented, OrderAcceptedWithTerms, OrderActivated, OrderAmended, OrderClosed, OrderFilled,
     OrderReplaced,
@@ -38,7 +38,7 @@ pub struct Order {
     pub strategy_type: u32,
     pub created: Stamp,
     pub updated: Stamp,
-    /// When it began to trade or rest. `None` while it waits for its trigger or its working order.
+    /// When it began to trade or rest. `None` while it waits for its trigger, its working order or the close.
     pub working: Option<Stamp>,
     pub close_reason: Option<CloseReason>,
     pub terms: OrderTerms,
@@ -54,6 +54,8 @@ pub struct Order {
     pub contract: Option<ContractTerms>,
     /// Set if an order on a contract has any.
     pub options: Option<Box<ContractOptions>>,
+    /// Set if a spot order has any.
+    pub details: Option<Box<OrderDetails>>,
 }
 
 impl Order {
@@ -85,7 +87,9 @@ impl Order {
             strategy_type: request.strategy_type,
             created: stamp,
             updated: stamp,
-            working: (!request.kind.is_contingent()).then_some(stamp),
+            working: (!request.kind.is_contingent()
+                && request.time_in_force != TimeInForce::AtClose)
+                .then_some(stamp),
             close_reason: None,
             terms: OrderTerms::NONE,
             pegged_price: Price::ZERO,
@@ -94,6 +98,7 @@ impl Order {
             refusal: None,
             contract: None,
             options: None,
+            details: None,
         }
     }
 
@@ -215,6 +220,10 @@ impl Order {
 
     pub fn contract_options(&self) -> ContractOptions {
         self.options.as_deref().copied().unwrap_or(ContractOptions::NONE)
+    }
+
+    pub fn details(&self) -> &OrderDetails {
+        self.details.as_deref().unwrap_or(&OrderDetails::NONE)
     }
 
     pub const fn is_trailing(&self) -> bool {

@@ -1,7 +1,7 @@
-//! The two stored encodings of an order: a short one for plain closed orders, and a complete one.
+//! The stored encodings of an order: a short one for plain closed orders, a complete one, and one that adds details.
 
 use history_files::Row;
-use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};
+use protocol::command::{ClientOrderId, OrderDetails, OrderRequest, OrderTerms};
 use protocol::event::MatchPrevented;
 use protocol::futures::{ContractOptions, ContractTerms};
 use protocol::plain::Plain;
@@ -72,6 +72,7 @@ impl PackedOrder {
             refusal: None,
             contract: None,
             options: None,
+            details: None,
         } = order
         else {
             return None;
@@ -121,6 +122,7 @@ impl PackedOrder {
             executed: self.executed,
             executed_quote: Amount(self.executed_quote.into()),
             updated: self.updated,
+            working: Some(self.created),
             ..Order::of(id, &request, self.created)
         }
     }
@@ -232,6 +234,7 @@ pub(crate) fn order_of(state: &OrderState) -> Order {
         refusal: state.has_refusal.then_some(state.refusal),
         contract: None,
         options: None,
+        details: None,
     }
 }
 
@@ -265,6 +268,28 @@ impl Plain for Order {
             prevention: get_optional(prevention).map(Box::new),
             ..order_of(&OrderState::get(state)?)
         })
+    }
+}
+
+/// The row of [`Order`] has a released length, and no room for the details.
+#[derive(Debug, Clone)]
+pub(crate) struct DetailedOrder(pub(crate) Order);
+
+impl Row for DetailedOrder {
+    const LENGTH: usize = Order::LENGTH + size_of::<rkyv::Archived<OrderDetails>>();
+}
+
+impl Plain for DetailedOrder {
+    fn put(&self, out: &mut [u8]) {
+        let (order, details) = out.split_at_mut(Order::LENGTH);
+        self.0.put(order);
+        self.0.details().put(details);
+    }
+
+    fn get(bytes: &[u8]) -> Option<DetailedOrder> {
+        let (order, details) = bytes.split_at_checked(Order::LENGTH)?;
+        let details = Some(Box::new(OrderDetails::get(details)?));
+        Some(DetailedOrder(Order { details, ..Order::get(order)? }))
     }
 }
 

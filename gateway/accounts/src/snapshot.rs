@@ -127,6 +127,14 @@ record! { 0x03a2, length 8,
     }
 }
 
+record! { 0x03a3, length 8,
+    /// The closed orders of an account on an instrument have one more list, for those with details.
+    pub struct DetailedOrdersState {
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+    }
+}
+
 /// The orders that a load has seen.
 #[derive(Default)]
 struct LoadedOrders {
@@ -260,6 +268,18 @@ impl Accounts {
                 let PreventionState { order, event } = view.decode()?;
                 let order = self.orders.get_mut(order);
                 order.map(|it| it.prevention = Some(Box::new(event))).is_some()
+            }
+            OrderDetailsSet::KIND => {
+                let OrderDetailsSet { order, details } = view.decode()?;
+                self.orders
+                    .get_mut(order)
+                    .map(|order| order.details = Some(Box::new(details)))
+                    .is_some()
+            }
+            DetailedOrdersState::KIND => {
+                let DetailedOrdersState { account, instrument } = view.decode()?;
+                let activity = self.activity(account, instrument);
+                activity.map(|activity| activity.closed.has_details = true).is_some()
             }
             FillState::KIND => {
                 let FillState { account, instrument, row } = view.decode()?;
@@ -439,6 +459,9 @@ fn save_account(writer: &mut Writer, it: &Account) {
         let Gone { placed, closed, filled } = activity.gone();
         let instrument = *instrument;
         writer.write(&GoneState { account, instrument, placed, closed, filled });
+        if activity.closed.has_details {
+            writer.write(&DetailedOrdersState { account, instrument });
+        }
         for (name, below) in activity.closed.forgotten_names() {
             writer.write(&ForgottenNameState { account, instrument, name, below });
         }
@@ -453,6 +476,9 @@ fn save_order(writer: &mut Writer, order: &Order) {
     }
     if let Some(&options) = order.options.as_deref() {
         writer.write(&ContractOptionsSet { account, order: id, algo: AlgoId::NONE, options });
+    }
+    if let Some(&details) = order.details.as_deref() {
+        writer.write(&OrderDetailsSet { order: id, details });
     }
     if let Some(event) = &order.prevention {
         writer.write(&PreventionState { order: id, event: **event });

@@ -3,9 +3,15 @@
 
 use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZone};
-use protocol::calendar::{CLOSURES_MAX, Closure, TradingCalendar, UtcOffset, ZoneName};
+use protocol::calendar::{
+    CLOSURES_MAX, Closure, SetTradingCalendar, TradingCalendar, UtcOffset, ZoneName,
+};
 use protocol::command::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry};
-use protocol::{InstrumentStatus, SECOND_NS, Stamp, date};
+use protocol::instrument::Symbol;
+use protocol::trading_day::{PRICE_LIMIT_MAX, SetTradingDays, TradingDay};
+use protocol::{Command, Envelope, InstrumentStatus, Price, SECOND_NS, Stamp, date};
+
+use crate::json::Json;
 
 pub const DAYS_ALLOWED: &str =
     "days of mon, tue, wed, thu, fri, sat, sun: \"mon-fri\", \"sat,sun\"";
@@ -96,12 +102,7 @@ pub fn calendar_of(entries: &[CalendarEntry]) -> Option<Calendar> {
 
 /// Parses `2027-12-24` as days since 1970.
 pub fn parse_date(text: &str) -> Option<u16> {
-    let mut parts = text.split('-').map(|part| part.parse().ok());
-    let day = date::days((parts.next()??, parts.next()??, parts.next()??))?;
-    if day == 0 || parts.next().is_some() {
-        return None;
-    }
-    u16::try_from(day).ok()
+    u16::try_from(date::parse_day(text)?).ok().filter(|day| *day != 0)
 }
 
 /// Gives a calendar a time zone, with as many of its offsets as fit: those until 2065 for daylight saving time.
@@ -169,20 +170,102 @@ fn check_early_close(calendar: &TradingCalendar, closure: &Closure) -> Result<()
     }
 }
 
-/// Whether an instrument with this status takes the current status of its new calendar. It keeps one that an operator
-/// has set. A calendar that never opens only schedules halts, so its past entries do not count.
-pub fn enters_phase(
-    status: InstrumentStatus,
-    old: &TradingCalendar,
-    new: &TradingCalendar,
-) -> bool {
-    let is_open = matches!(status, InstrumentStatus::Trading | InstrumentStatus::VolatilityAuction);
-    new.has_status(InstrumentStatus::Trading) && (is_open || old.has_status(status))
+/// A calendar with the settings of its trading days.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Schedule {
+    pub calendar: TradingCalendar,
+    pub has_trading_days: bool,
+    /// As in [`TradingDay`].
+    pub price_limit: u32,
+}
+
+impl Schedule {
+    pub fn of(calendar: Option<&TradingCalendar>, day: Option<&TradingDay>) -> Schedule {
+        Schedule {
+            calendar: *calendar.unwrap_or(&TradingCalendar::NONE),
+            has_trading_days: day.is_some(),
+            price_limit: day.map_or(0, |day| day.price_limit),
+        }
+    }
+
+    pub fn check(&self) -> Result<(), &'static str> {
+        if self.price_limit > PRICE_LIMIT_MAX {
+            return Err("the daily price limit is a fraction up to 1: write \"0.1\" for 10 %");
+        }
+        if self.price_limit != 0 && !self.has_trading_days {
+            return Err("a daily price limit needs trading days: switch them on");
+        }
+        if self.has_trading_days && !self.calendar.has_day_ends() {
+            return Err(
+                "no entry ends a trading day: add one with the status CLOSED after the opening",
+            );
+        }
+        Ok(())
+    }
+
+    /// Whether an instrument with this status takes the current phase when this replaces its `old` schedule. Without
+    /// trading days, that must not undo an operator's halt. A calendar that never opens only schedules halts, so its past
+    /// entries do not count.
+    pub fn enters_phase(&self, status: InstrumentStatus, old: &Schedule) -> bool {
+        if self.has_trading_days && old.has_trading_days {
+            return true;
+        }
+        let is_open =
+            matches!(status, InstrumentStatus::Trading | InstrumentStatus::VolatilityAuction);
+        self.calendar.has_status(InstrumentStatus::Trading)
+            && (is_open || old.calendar.has_status(status))
+    }
+
+    pub fn command(&self, symbol: Symbol, enters_phase: bool) -> Command {
+        let Schedule { calendar, has_trading_days, price_limit } = *self;
+        let plain =
+            SetTradingCalendar { envelope: Envelope::INTERNAL, symbol, calendar, enters_phase };
+        if has_trading_days { SetTradingDays { plain, price_limit }.into() } else { plain.into() }
+    }
+}
+
+/// Writes the field `tradingDay`.
+pub fn write_trading_day(json: &mut Json, day: &TradingDay) {
+    let price_field = |json: &mut Json, name, price: Price| {
+        if price.is_zero() { json.null_field(name) } else { json.decimal_field(name, price) }
+    };
+    json.object_field("tradingDay", |json| {
+        json.text_field("date", &date::day_text(day.date.into()));
+        json.time_field("endTime", day.ends);
+        json.text_field("phase", day.phase.as_str());
+        json.flag_field("isHalted", day.is_halted);
+        price_field(json, "openPrice", day.open);
+        price_field(json, "referencePrice", day.previous.close);
+        price_field(json, "lowerLimit", day.lowest_price);
+        price_field(json, "upperLimit", day.highest_price);
+        if day.previous.date == 0 {
+            return json.null_field("previous");
+        }
+        json.object_field("previous", |json| {
+            json.text_field("date", &date::day_text(day.previous.date.into()));
+            price_field(json, "openPrice", day.previous.open);
+            price_field(json, "closePrice", day.previous.close);
+        });
+    });
+}
+
+/// A day that an operator has ended early does not open again.
+pub fn next_opening(
+    calendar: &TradingCalendar,
+    day: Option<TradingDay>,
+    now: Stamp,
+) -> Option<Stamp> {
+    let from = day.map_or(now, |day| day.begins.max(now));
+    Some(calendar.next_change(from, |status| status == InstrumentStatus::Trading)?.at)
 }
 
 /// When continuous trading next begins, as in `Mon 2027-01-04 09:30 America/New_York, in 3 d 1 h`.
-pub fn opening_text(calendar: &TradingCalendar, now: Stamp) -> Option<String> {
-    let opening = calendar.next_change(now, |status| status == InstrumentStatus::Trading)?.at;
+pub fn opening_text(
+    calendar: &TradingCalendar,
+    day: Option<TradingDay>,
+    now: Stamp,
+) -> Option<String> {
+    let opening = next_opening(calendar, day, now)?;
     let offset_s = i64::from(calendar.offset_minutes_at(opening)) * 60;
     let local = (opening.0 / SECOND_NS).saturating_add_signed(offset_s);
     // 1970 began on a Thursday.
@@ -279,7 +362,7 @@ mod tests {
         let holiday = parse_date("2027-01-01").unwrap();
         set_closures(&mut calendar, vec![Closure { day: holiday, second: 0 }]).unwrap();
         let noon = Stamp((u64::from(holiday) * DAY_S + 12 * 3_600) * SECOND_NS);
-        let text = opening_text(&calendar, noon).unwrap();
+        let text = opening_text(&calendar, None, noon).unwrap();
         assert_eq!(text, "Mon 2027-01-04 09:30 America/New_York, in 3 d 2 h");
     }
 

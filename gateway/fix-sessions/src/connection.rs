@@ -178,7 +178,7 @@ impl Connection {
                 return Some(request);
             }
             Ok(None) => {
-                let text = "This port supports the message types D, F, G, q, H and AF.";
+                let text = "This port supports the message types D, F, G, q, H, AF, e and g.";
                 session.send(Outgoing::unsupported(number, kind, text));
             }
             Err(reject) => session.send(Outgoing::reject(number, kind, &reject)),

@@ -14,6 +14,7 @@ mod connection;
 mod connection_id;
 mod executed;
 mod logon;
+mod market_status;
 mod message;
 mod orders;
 mod parameters;
@@ -29,11 +30,12 @@ pub use connection::{Connection, Update};
 pub use connection_id::ConnectionId;
 pub use executed::id_hash;
 pub use logon::Logon;
+pub use market_status::{StatusRequest, StatusSubscriptions};
 pub use message::{CompIds, Outgoing, StoredMessage};
 pub use orders::Orders;
 pub use parameters::Parameters;
 pub use rejection::Rejection;
-pub use reports::{ReportedOrders, Reporter, ord_status, time_in_force};
+pub use reports::{ReportedOrders, Reporter, date_text, ord_status, time_in_force};
 pub use request::{
     Decimal, Modification, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestIds,
     RequestKind,

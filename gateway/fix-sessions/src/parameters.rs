@@ -2,7 +2,8 @@
 
 use std::borrow::Cow;
 
-use protocol::{OrderKind, Side, TimeInForce};
+use protocol::date::day_text;
+use protocol::{OrderKind, ShortSale, Side, TimeInForce};
 
 use crate::request::{
     NewOrder, OrderChange, OrderIds, OrderReference, RequestKind, stated_time_in_force,
@@ -21,6 +22,7 @@ impl<'a> RequestKind<'a> {
             RequestKind::MassCancel(Some(symbol), _) => vec![("symbol", Cow::Borrowed(*symbol))],
             RequestKind::MassCancel(None, _)
             | RequestKind::Status(_)
+            | RequestKind::MarketStatus(_)
             | RequestKind::Rejected(_) => Vec::new(),
         }
     }
@@ -38,6 +40,18 @@ impl<'a> NewOrder<'a> {
             ("icebergQty", &self.iceberg),
         ] {
             parameters.extend(amount.clone().map(|amount| (name, amount)));
+        }
+        if let Some(details) = &self.details {
+            if details.expire_date != 0 {
+                parameters.push(("expireDate", day_text(details.expire_date.into()).into()));
+            }
+            if details.short_sale != ShortSale::None {
+                parameters.push(("shortSale", details.short_sale.as_str().into()));
+            }
+            if !details.customer_account.is_empty() {
+                parameters
+                    .push(("customerAccount", details.customer_account.as_str().to_owned().into()));
+            }
         }
         add_terms(self.side, self.kind, self.time_in_force, &mut parameters);
         parameters
@@ -71,7 +85,8 @@ impl<'a> OrderChange<'a> {
     pub fn as_cancel_replace(&self) -> Parameters<'a> {
         let mut parameters = self.parameters(["cancelOrderId", "cancelOrigClientOrderId"]);
         let terms = &self.repeated;
-        let time_in_force = stated_time_in_force(terms.kind, terms.time_in_force);
+        let time_in_force =
+            stated_time_in_force(terms.kind, terms.time_in_force.unwrap_or(TimeInForce::Gtc));
         add_terms(terms.side, terms.kind, time_in_force, &mut parameters);
         parameters
     }

@@ -43,6 +43,8 @@ impl Rejection {
             (TOO_MANY_ORDERS, _) => 3,
             (_, Some(R::InsufficientBalance | R::MaxPosition | R::MaxNumOrders)) => 3,
             (_, Some(R::OrderNotionalLimit | R::OpenOrdersLimit | R::DayQuantityLimit)) => 3,
+            (_, Some(R::NoOpeningAuction | R::NoClosingAuction | R::InvalidExpireDate)) => 4,
+            (_, Some(R::NotInAuction | R::NoTradingDays)) => 11,
             (_, Some(R::DuplicateClientOrderId)) => 6,
             (TOO_OLD, _) => 8,
             (UNSUPPORTED, _) | (_, Some(R::OrderKindNotAllowed | R::IcebergNotAllowed)) => 11,

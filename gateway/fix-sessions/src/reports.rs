@@ -8,7 +8,7 @@ use protocol::command::{ClientOrderId, ReplaceOrder};
 use protocol::event::{CommandBegan, OrderFilled};
 use protocol::{
     AccountId, Amount, CloseReason, Event, ExecutionId, OrderId, OrderKind, OrderStatus, Price,
-    Quantity, Record, SCALE, Side, TimeInForce,
+    Quantity, Record, SCALE, ShortSale, Side, TimeInForce,
 };
 
 /// Values of ExecType (150).
@@ -116,6 +116,10 @@ impl Reporter<'_> {
             Event::OrderAccepted(it) => of(it.execution, status),
             Event::OrderAcceptedWithTerms(it) => of(it.execution, status),
             Event::OrderActivated(it) => of(it.execution, status),
+            // Nothing changes for its owner when an order for the close joins its auction.
+            Event::OrderTriggered(_) if order.time_in_force == TimeInForce::AtClose => {
+                return false;
+            }
             Event::OrderTriggered(it) => restated(it.execution, MARKET_OPTION),
             Event::OrderFilled(it) => {
                 Change { fill: Some(it), ..of(it.execution, exec_type::TRADE) }
@@ -227,7 +231,7 @@ impl Reporter<'_> {
             .into_iter()
             .filter_map(|id| self.accounts.order(id))
             .filter(|order| instrument.is_none_or(|it| it == Some(order.instrument)))
-            .filter(|order| request.get(tag::SIDE).is_none_or(|it| it == [side(order.side)]))
+            .filter(|order| request.get(tag::SIDE).is_none_or(|it| it == [side(order)]))
             .collect();
         for index in 0..orders.len().max(1) {
             let mut body = Vec::new();
@@ -300,14 +304,22 @@ fn write_exec_id(order: &Order, execution: ExecutionId, fields: &mut Fields<'_>)
 }
 
 fn write_terms(order: &Order, fields: &mut Fields<'_>) {
-    fields.char(tag::SIDE, side(order.side)).char(tag::ORD_TYPE, ord_type(order.kind));
+    fields.char(tag::SIDE, side(order)).char(tag::ORD_TYPE, ord_type(order.kind));
     match order.quote_quantity.is_zero() {
         true => fields.decimal(tag::ORDER_QTY, order.quantity),
         false => fields.decimal(tag::CASH_ORDER_QTY, order.quote_quantity),
     };
     if order.kind.is_limit() {
         fields.decimal(tag::PRICE, order.price);
+    }
+    if order.kind.is_limit() || order.time_in_force != TimeInForce::Gtc {
         fields.char(tag::TIME_IN_FORCE, time_in_force(order.time_in_force));
+    }
+    if let Some(details) = &order.details {
+        fields.text(tag::ACCOUNT, details.customer_account.as_bytes());
+        if details.expire_date != 0 {
+            fields.text(tag::EXPIRE_DATE, date_text(details.expire_date));
+        }
     }
     if order.kind == OrderKind::LimitMaker {
         fields.char(tag::EXEC_INST, PARTICIPATE_DONT_INITIATE);
@@ -347,11 +359,19 @@ pub const fn ord_status(status: OrderStatus) -> u8 {
     }
 }
 
-pub(crate) const fn side(side: Side) -> u8 {
-    match side {
-        Side::Buy => b'1',
-        Side::Sell => b'2',
+/// Side (54).
+pub(crate) fn side(order: &Order) -> u8 {
+    match (order.side, order.details().short_sale) {
+        (Side::Buy, _) => b'1',
+        (Side::Sell, ShortSale::None) => b'2',
+        (Side::Sell, ShortSale::Short) => b'5',
+        (Side::Sell, ShortSale::Exempt) => b'6',
     }
+}
+
+/// A day counted from 1970, as `20271224`.
+pub fn date_text(date: u32) -> String {
+    protocol::date::day_text(date.into()).replace('-', "")
 }
 
 /// OrdType (40). FIX 4.4 has no type for a take-profit limit order; it is "market if touched" with a price.
@@ -371,5 +391,9 @@ pub const fn time_in_force(time_in_force: TimeInForce) -> u8 {
         TimeInForce::Gtc => b'1',
         TimeInForce::Ioc => b'3',
         TimeInForce::Fok => b'4',
+        TimeInForce::Day => b'0',
+        TimeInForce::AtOpening => b'2',
+        TimeInForce::Gtd => b'6',
+        TimeInForce::AtClose => b'7',
     }
 }

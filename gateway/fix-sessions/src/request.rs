@@ -4,9 +4,13 @@ use std::borrow::Cow;
 
 use accounts::Order;
 use fix::{Message, Reject, RejectReason, msg_type, tag};
+use marketdata::Market;
+use protocol::command::{CustomerAccount, OrderDetails};
 use protocol::fix_session::FixSessionAction;
-use protocol::{OrderKind, Price, Quantity, SECOND_NS, Side, Text, TimeInForce};
+use protocol::rules::RULES_TRADING_DAYS;
+use protocol::{OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, TimeInForce};
 
+use crate::market_status::StatusRequest;
 use crate::message::{ECHO_LENGTH_MAX, Outgoing, echoed};
 use crate::rejection::Rejection;
 use crate::reports::{PARTICIPATE_DONT_INITIATE, ord_type};
@@ -15,7 +19,7 @@ use crate::reports::{PARTICIPATE_DONT_INITIATE, ord_type};
 const RESENT_AGE_S_MAX: u64 = 60;
 
 /// The tags that requests are read from. None is in a repeating group of these messages.
-const READ_TAGS: [u32; 15] = [
+const READ_TAGS: [u32; 16] = [
     tag::CL_ORD_ID,
     tag::EXEC_INST,
     tag::ORDER_ID,
@@ -31,17 +35,17 @@ const READ_TAGS: [u32; 15] = [
     tag::CASH_ORDER_QTY,
     tag::MASS_CANCEL_REQUEST_TYPE,
     tag::MASS_STATUS_REQ_TYPE,
+    tag::EXPIRE_DATE,
 ];
 
 /// Tags that would change how an order trades, ascending. Ignoring one would execute another order than the client meant.
-const UNSUPPORTED_TAGS: [(u32, &str); 9] = [
+const UNSUPPORTED_TAGS: [(u32, &str); 8] = [
     (110, "MinQty"),
     (126, "ExpireTime"),
     (168, "EffectiveTime"),
     (210, "MaxShow"),
     (211, "PegOffsetValue"),
     (388, "DiscretionInst"),
-    (432, "ExpireDate"),
     (516, "OrderPercent"),
     (847, "TargetStrategy"),
 ];
@@ -64,6 +68,8 @@ pub struct RequestIds {
     /// Side (54), or MassCancelRequestType (530).
     pub(crate) code: u8,
     pub(crate) quantity: Option<Quantity>,
+    /// Account (1).
+    pub(crate) customer_account: CustomerAccount,
 }
 
 impl RequestIds {
@@ -88,7 +94,9 @@ impl RequestIds {
 pub struct Modification {
     pub(crate) side: Side,
     pub(crate) kind: OrderKind,
-    pub(crate) time_in_force: TimeInForce,
+    /// `None` if the request does not repeat it.
+    pub(crate) time_in_force: Option<TimeInForce>,
+    details: OrderDetails,
     stop_price: Option<Price>,
     iceberg: Option<Quantity>,
 }
@@ -103,7 +111,11 @@ impl Modification {
         let is_same = self.side == order.side
             && ord_type(self.kind) == ord_type(order.kind)
             && (self.kind != OrderKind::LimitMaker || order.kind == OrderKind::LimitMaker)
-            && (!order.kind.is_limit() || self.time_in_force == order.time_in_force)
+            && self.details.short_sale == order.details().short_sale
+            && self.time_in_force.is_none_or(|stated| {
+                is_same_time_in_force(stated, order)
+                    && self.details.expire_date == order.details().expire_date
+            })
             && self.stop_price.is_none_or(|it| it == order.stop_price)
             && self.iceberg.is_none_or(|it| it == order.terms.iceberg);
         let text =
@@ -112,14 +124,20 @@ impl Modification {
     }
 }
 
+fn is_same_time_in_force(stated: TimeInForce, order: &Order) -> bool {
+    let has_none = !order.kind.is_limit() && order.time_in_force == TimeInForce::Gtc;
+    stated == order.time_in_force || has_none && !stated.needs_trading_days()
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewOrder<'a> {
     pub client_order_id: &'a str,
     pub symbol: &'a str,
     pub side: Side,
     pub kind: OrderKind,
-    /// `None` for a kind of order that has none.
+    /// `None` if the order gets the only one that Binance has for its kind.
     pub time_in_force: Option<TimeInForce>,
+    pub details: Option<OrderDetails>,
     pub quantity: Option<Decimal<'a>>,
     pub quote_quantity: Option<Decimal<'a>>,
     pub price: Option<Decimal<'a>>,
@@ -162,8 +180,59 @@ pub enum RequestKind<'a> {
     MassCancel(Option<&'a str>, Option<Side>),
     /// A request that the store responds to.
     Status(Outgoing),
+    MarketStatus(StatusRequest),
     /// A well-formed request that is not executed.
     Rejected(Rejection),
+}
+
+impl RequestKind<'_> {
+    /// Fits an order to what its instrument and the rules in force offer. Call it before the request is run.
+    #[inline]
+    pub fn adapt(&mut self, market: &Market, rules_version: u32) {
+        let symbol = match self {
+            RequestKind::New(order) => order.symbol,
+            RequestKind::Modify(change) => change.ids.symbol,
+            _ => return,
+        };
+        // The order's checks reject an unknown symbol.
+        if market.by_symbol(symbol).is_none_or(|instrument| instrument.day.is_some()) {
+            return;
+        }
+        self.replace_day_with_gtc();
+        let RequestKind::New(order) = self else { return };
+        if order.time_in_force.is_some_and(TimeInForce::needs_trading_days) {
+            let text =
+                "TimeInForce (59) must be 0, 1, 3 or 4, because the symbol has no trading days.";
+            *self = RequestKind::Rejected(Rejection::unsupported(text));
+        } else if rules_version < RULES_TRADING_DAYS
+            && let Some(details) = order.details.take()
+            && details.short_sale != ShortSale::None
+        {
+            *self = RequestKind::Rejected(Rejection::unsupported(
+                "A short sale needs outcry 0.9 on every node.",
+            ));
+        }
+    }
+
+    /// Without trading days, the day never ends.
+    #[inline]
+    pub fn replace_day_with_gtc(&mut self) {
+        match self {
+            RequestKind::New(order)
+                if matches!(order.time_in_force, Some(TimeInForce::Day | TimeInForce::Ioc)) =>
+            {
+                order.time_in_force = order
+                    .time_in_force
+                    .and_then(|stated| stated_time_in_force(order.kind, stated.for_binance()));
+            }
+            RequestKind::Modify(change)
+                if change.repeated.time_in_force == Some(TimeInForce::Day) =>
+            {
+                change.repeated.time_in_force = Some(TimeInForce::Gtc);
+            }
+            _ => {}
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -192,13 +261,15 @@ impl<'a> Request<'a> {
     /// Parses an application message with this number. Returns `None` if its type is not an order request.
     pub fn parse(message: &Message<'a>, number: u32) -> Result<Option<Request<'a>>, Reject> {
         type Parser<'a> = fn(&Message<'a>) -> Result<RequestKind<'a>, Invalid>;
-        let parsers: [(&'static str, Parser<'a>); 6] = [
+        let parsers: [(&'static str, Parser<'a>); 8] = [
             (msg_type::NEW_ORDER_SINGLE, new_order),
             (msg_type::ORDER_CANCEL_REQUEST, cancel),
             (msg_type::ORDER_CANCEL_REPLACE_REQUEST, modify),
             (msg_type::ORDER_MASS_CANCEL_REQUEST, mass_cancel),
             (msg_type::ORDER_STATUS_REQUEST, order_status),
             (msg_type::ORDER_MASS_STATUS_REQUEST, mass_status),
+            (msg_type::SECURITY_STATUS_REQUEST, market_status),
+            (msg_type::TRADING_SESSION_STATUS_REQUEST, market_status),
         ];
         let kind = message.msg_type();
         let Some((msg_type, parse)) = parsers.into_iter().find(|it| it.0 == kind) else {
@@ -222,6 +293,7 @@ impl<'a> Request<'a> {
             order_id: order_id(message),
             symbol: echo(tag::SYMBOL)?,
             code: code.or(message.get(tag::SIDE)).and_then(<[u8]>::first).copied().unwrap_or(b'7'),
+            customer_account: customer_account(message),
             quantity: match &kind {
                 RequestKind::New(order) => parse_quantity(order.quantity.as_ref()),
                 _ => parse_quantity(decimal(message, tag::ORDER_QTY)?.as_ref()),
@@ -291,9 +363,47 @@ fn order_id(message: &Message<'_>) -> Option<u64> {
 fn side(code: u8) -> Result<Side, Invalid> {
     match code {
         b'1' => Ok(Side::Buy),
-        b'2' => Ok(Side::Sell),
-        _ => unsupported("Side (54) must be 1 or 2."),
+        b'2' | b'5' | b'6' => Ok(Side::Sell),
+        _ => unsupported("Side (54) must be 1, 2, 5 or 6."),
     }
+}
+
+/// Reads Account (1). It does not change how an order trades, so one that reports cannot repeat is ignored.
+#[inline]
+fn customer_account(message: &Message<'_>) -> CustomerAccount {
+    let Ok(Some(name)) = message.text(tag::ACCOUNT) else { return CustomerAccount::EMPTY };
+    CustomerAccount::new(name).ok().filter(accounts::ids::is_customer_account).unwrap_or_default()
+}
+
+/// Returns `None` for an order without details.
+#[inline]
+fn details(
+    message: &Message<'_>,
+    time_in_force: TimeInForce,
+) -> Result<Option<OrderDetails>, Invalid> {
+    let short_sale = match message.get(tag::SIDE) {
+        Some(b"5") => ShortSale::Short,
+        Some(b"6") => ShortSale::Exempt,
+        _ => ShortSale::None,
+    };
+    let date = message.text(tag::EXPIRE_DATE)?.filter(|text| *text != "0");
+    if date.is_some() != (time_in_force == TimeInForce::Gtd) {
+        return unsupported("ExpireDate (432) and TimeInForce (59) 6 need each other.");
+    }
+    let expire_date = match date {
+        Some(text) => parse_date(text)
+            .ok_or_else(|| Reject::format(tag::EXPIRE_DATE, "a date such as 20271224"))?,
+        None => 0,
+    };
+    let customer_account = customer_account(message);
+    let has_any = expire_date != 0 || short_sale != ShortSale::None || !customer_account.is_empty();
+    Ok(has_any.then_some(OrderDetails { expire_date, short_sale, customer_account }))
+}
+
+/// Parses `20271224` as days since 1970.
+fn parse_date(text: &str) -> Option<u32> {
+    let digits: u64 = text.parse().ok().filter(|_| text.len() == 8)?;
+    protocol::date::days((digits / 10_000, digits / 100 % 100, digits % 100))?.try_into().ok()
 }
 
 /// The side, type and time in force of a new order or a change.
@@ -303,10 +413,14 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
     let time_in_force = code(message, tag::TIME_IN_FORCE, "01234567")?;
     let side = self::side(side)?;
     let time_in_force = match time_in_force {
-        None | Some(b'0' | b'1') => TimeInForce::Gtc,
+        None | Some(b'0') => TimeInForce::Day,
+        Some(b'1') => TimeInForce::Gtc,
+        Some(b'2') => TimeInForce::AtOpening,
         Some(b'3') => TimeInForce::Ioc,
         Some(b'4') => TimeInForce::Fok,
-        Some(_) => return unsupported("TimeInForce (59) must be 0, 1, 3 or 4."),
+        Some(b'6') => TimeInForce::Gtd,
+        Some(b'7') => TimeInForce::AtClose,
+        Some(_) => return unsupported("TimeInForce (59) 5 is not supported."),
     };
     let kind = match (kind, message.get(tag::EXEC_INST)) {
         (b'1', None) => OrderKind::Market,
@@ -316,7 +430,7 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
         (b'J', None) if nonzero(message, tag::PRICE)?.is_none() => OrderKind::TakeProfit,
         (b'J', None) => OrderKind::TakeProfitLimit,
         (_, None) => return unsupported("OrdType (40) must be 1, 2, 3, 4 or J."),
-        (b'2', Some([PARTICIPATE_DONT_INITIATE])) if time_in_force == TimeInForce::Gtc => {
+        (b'2', Some([PARTICIPATE_DONT_INITIATE])) if time_in_force.may_rest() => {
             OrderKind::LimitMaker
         }
         _ => return unsupported("The only ExecInst (18) is 6, on a limit order that may rest."),
@@ -379,7 +493,13 @@ fn new_order<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
         symbol,
         side,
         kind,
-        time_in_force: stated_time_in_force(kind, time_in_force),
+        time_in_force: match time_in_force {
+            TimeInForce::Gtc => stated_time_in_force(kind, time_in_force),
+            // A triggered stop order is immediate anyway. Until then it waits, as any order does by default.
+            TimeInForce::Ioc if kind.is_contingent() && !kind.is_limit() => Some(TimeInForce::Day),
+            _ => Some(time_in_force),
+        },
+        details: details(message, time_in_force)?,
         quantity,
         quote_quantity,
         price,
@@ -403,7 +523,9 @@ fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
     let iceberg = nonzero(message, tag::MAX_FLOOR)?;
     let iceberg = iceberg.map(|it| Quantity::parse(&it).unwrap_or(Quantity(u64::MAX)));
     let (side, kind, time_in_force) = order_terms(message)?;
-    let repeated = Modification { side, kind, time_in_force, stop_price, iceberg };
+    let details = details(message, time_in_force)?.unwrap_or(OrderDetails::NONE);
+    let time_in_force = message.get(tag::TIME_IN_FORCE).map(|_| time_in_force);
+    let repeated = Modification { side, kind, time_in_force, details, stop_price, iceberg };
     Ok(RequestKind::Modify(OrderChange { ids, quantity, price, repeated }))
 }
 
@@ -423,7 +545,10 @@ fn scope<'a>(message: &Message<'a>, tag: u32, defined: &str) -> Result<Option<&'
 fn mass_cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
     message.required(tag::CL_ORD_ID)?;
     let symbol = scope(message, tag::MASS_CANCEL_REQUEST_TYPE, "1234567")?;
-    let side = code(message, tag::SIDE, SIDES)?.map(side).transpose()?;
+    let side = match code(message, tag::SIDE, SIDES)? {
+        Some(b'3'..) => return unsupported("Side (54) must be 1 or 2."),
+        code => code.map(side).transpose()?,
+    };
     check_age(message)?;
     Ok(RequestKind::MassCancel(symbol, side))
 }
@@ -464,4 +589,8 @@ fn mass_status<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
         None => &[tag::MASS_STATUS_REQ_ID, tag::SIDE],
     };
     status(FixSessionAction::MassStatus, message, tags)
+}
+
+fn market_status<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
+    Ok(RequestKind::MarketStatus(StatusRequest::parse(message)?))
 }

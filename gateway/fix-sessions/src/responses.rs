@@ -60,11 +60,12 @@ impl RequestIds {
         Outgoing::new(msg_type::EXECUTION_REPORT, |fields| {
             write_order_id(order, fields)
                 .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
+                .text(tag::ACCOUNT, self.customer_account.as_bytes())
                 .text(tag::EXEC_ID, unique_id(connection, self.number))
                 .char(tag::EXEC_TYPE, exec_type::REJECTED)
                 .number(tag::ORD_REJ_REASON, rejection.order_reason())
                 .text(tag::SYMBOL, self.symbol.as_bytes())
-                .char(tag::SIDE, order.map_or(self.code, |it| side(it.side)));
+                .char(tag::SIDE, order.map_or(self.code, side));
             if let Some(quantity) = order.map(|it| it.quantity).or(self.quantity) {
                 fields.decimal(tag::ORDER_QTY, quantity);
             }
@@ -83,6 +84,7 @@ impl RequestIds {
             write_order_id(order, fields)
                 .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
                 .text(tag::ORIG_CL_ORD_ID, original_id)
+                .text(tag::ACCOUNT, self.customer_account.as_bytes())
                 .char(
                     tag::ORD_STATUS,
                     ord_status(order.map_or(OrderStatus::Rejected, |it| it.status)),

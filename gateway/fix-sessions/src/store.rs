@@ -37,6 +37,11 @@ use crate::session::{SENDING_TIME_TOLERANCE_S, too_low};
 /// was unused for the longest time.
 pub const SESSIONS_PER_ACCOUNT_MAX: usize = 16;
 
+/// The close reports on all of an account's orders faster than a client reads. So a session keeps up to this many
+/// times its usual number of messages, for this long.
+const BURST_FACTOR: usize = 16;
+const BURST_KEPT_NS: u64 = 600 * SECOND_NS;
+
 /// Ends the name of a drop copy session. So a key that may only read cannot take over a session that trades.
 pub(crate) const DROP_COPY_SUFFIX: &str = " (drop copy)";
 
@@ -105,6 +110,13 @@ impl StoredSession {
     fn push(&mut self, message: StoredMessage, kept_max: usize) {
         if self.messages.len() >= kept_max {
             self.messages.pop_front();
+            // After a burst, the session returns to its limit.
+            let is_old = |oldest: &StoredMessage| {
+                oldest.stamp.0.saturating_add(BURST_KEPT_NS) < message.stamp.0
+            };
+            while self.messages.len() >= kept_max && self.messages.front().is_some_and(is_old) {
+                self.messages.pop_front();
+            }
         }
         self.messages.push_back(message);
         self.next_outbound = self.next_outbound.saturating_add(1);
@@ -312,9 +324,10 @@ impl Store {
             let Some(report) = self.buffers.report(order.account, command.stamp, write) else {
                 continue;
             };
+            let factor = if command.may_change_phases() { BURST_FACTOR } else { 1 };
             let copies = std::iter::repeat_n(report, sessions.len());
             for (session, report) in sessions.iter_mut().zip(copies) {
-                session.push(report, self.kept_max);
+                session.push(report, self.kept_max.saturating_mul(factor));
             }
             self.changed[index] = order.account;
         }

@@ -16,7 +16,9 @@ pub(crate) fn order_params<'a>(message: &Message<'a>, is_standard: bool) -> Para
 
 fn of_standard_fix<'a>(message: &Message<'a>) -> Option<Params<'a>> {
     // The number only goes into responses.
-    let request = Request::parse(message, 0).ok()??;
+    let mut request = Request::parse(message, 0).ok()??;
+    // Fault rules see a day order as Binance's clients do.
+    request.kind.replace_day_with_gtc();
     Some(to_params(match request.kind {
         RequestKind::Modify(change) => change.as_cancel_replace(),
         kind => kind.parameters(),
@@ -25,6 +27,7 @@ fn of_standard_fix<'a>(message: &Message<'a>) -> Option<Params<'a>> {
 
 pub(crate) fn to_params(parameters: Parameters<'_>) -> Params<'_> {
     let mut params = Params::with_capacity(parameters.len());
+    params.is_of_standard_fix = true;
     for (name, value) in parameters {
         params.add(name, value);
     }

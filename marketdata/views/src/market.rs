@@ -19,6 +19,7 @@ use protocol::event::{AssetDefined, InstrumentDefined, Trade};
 use protocol::futures::ContractDefined;
 use protocol::instrument::AssetName;
 use protocol::price_model::{PriceModel, PriceModelSet};
+use protocol::trading_day::TradingDay;
 use protocol::{
     AccountId, AssetId, Event, InstrumentDefinition, InstrumentId, InstrumentStatus, Price,
     Quantity, SECOND_NS, Side, Stamp,
@@ -66,6 +67,8 @@ pub struct Instrument {
     pub delists_at: Option<Stamp>,
     /// A delisted instrument shows no prices and no candles. They return when it is listed again.
     pub is_delisted: bool,
+    /// Set if its calendar has trading days.
+    pub day: Option<TradingDay>,
     /// `None` for a spot symbol.
     pub contract: Option<Box<Contract>>,
     pub price_model: Option<Box<PriceModelSet>>,
@@ -198,6 +201,11 @@ impl Market {
                     && instrument.price_model.is_none()
                 {
                     instrument.remove_synthetic_history();
+                }
+            }
+            Event::TradingDaySet(set) => {
+                if let Some(instrument) = self.instrument_mut(set.instrument) {
+                    instrument.day = set.current();
                 }
             }
             Event::TradingRulesSet(set) => {
@@ -445,6 +453,7 @@ impl Instrument {
             auction: None,
             delists_at: None,
             is_delisted: false,
+            day: None,
             contract: None,
             price_model: None,
         }

@@ -26,6 +26,7 @@ use protocol::futures::{ContractDefined, ContractPricesSet, FundingSettled, Posi
 use protocol::price_model::{PriceModel, PriceModelSet};
 use protocol::saved::{LoadError, Writer, load};
 use protocol::synthetic::SyntheticBookSet;
+use protocol::trading_day::TradingDaySet;
 use protocol::{
     AccountId, AggregateTradeId, Amount, Event, InstrumentId, LevelQuantity, Price, Record,
     RecordError, RecordView, Side, Stamp, UpdateId,
@@ -295,6 +296,9 @@ fn listing(writer: &mut Writer, it: &Instrument) {
     if let Some(set) = &it.price_model {
         writer.write(&**set);
     }
+    if let Some(day) = it.day {
+        writer.write(&TradingDaySet { instrument, day });
+    }
     if it.is_delisted {
         writer.write(&InstrumentDelisted { instrument });
     }
@@ -368,6 +372,7 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
         | ContractDefined::KIND
         | FundingSettled::KIND
         | DelistingScheduled::KIND
+        | TradingDaySet::KIND
         | InstrumentDelisted::KIND => {
             market.apply(&Event::decode(view)?, Stamp(0));
             true

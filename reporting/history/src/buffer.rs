@@ -5,6 +5,7 @@
 
 use accounts::Order;
 use marketdata::{Bar, Interval, TradeRow};
+use protocol::command::OrderDetails;
 use protocol::event::{
     AccountDefined, BalanceChanged, CommandBegan, MatchPrevented, OrderAmended, OrderFilled, Trade,
     TransferExecuted,
@@ -23,6 +24,7 @@ use crate::rows::{
     Cause, CommandDetails, CommandPosition, Day, Entry, Execution, FuturesDay, Instrument, List,
     Money, Rejection,
 };
+use crate::trading_days::TradingDays;
 
 /// The intervals that have candles.
 pub(crate) const INTERVALS: [Interval; 3] = [Interval::Minutes1, Interval::Hours1, Interval::Days1];
@@ -49,10 +51,13 @@ pub(crate) struct TableBuffer {
     pub(crate) prevented: Vec<(MatchPrevented, CommandPosition)>,
     pub(crate) amendments: Vec<(OrderAmended, CommandPosition)>,
     pub(crate) futures: FuturesRows,
+    pub(crate) trading_days: TradingDays,
+    /// Those of the order whose acceptance comes next.
+    next_details: Option<Box<OrderDetails>>,
     /// The time of the newest command that was folded.
     pub(crate) stamp: Stamp,
-    /// The day of the rows in `days` that may still change, counted from 1970.
-    today: u64,
+    /// The first day whose rows may still change, counted from 1970.
+    first_open_date: u64,
     /// Within the current command: the cause of balance changes, their count, and the amount of the latest trade.
     cause: Option<Cause>,
     lines: u32,
@@ -81,6 +86,7 @@ impl TableBuffer {
             + self.prevented.len()
             + self.amendments.len()
             + self.futures.len()
+            + self.trading_days.rows.changed_len()
     }
 
     /// Takes one event, in the order of the event log.
@@ -152,11 +158,22 @@ impl TableBuffer {
                     (list.is_done, list.updated) = (true, stamp);
                 }
             }
+            Event::OrderDetailsSet(event) => self.next_details = Some(Box::new(event.details)),
+            Event::TradingDaySet(event) => {
+                let midnight = Stamp(u64::from(event.day.date).saturating_mul(DAY_NS));
+                let candle = self
+                    .bars
+                    .get(&(event.instrument, Interval::Days1, midnight))
+                    .filter(|_| midnight.0 / DAY_NS == stamp.0 / DAY_NS);
+                self.trading_days.set(event, candle, stamp);
+            }
+            Event::TradingDayEnded(event) => self.trading_days.end(event, stamp),
             Event::TransferExecuted(event) => self.transferred(event, at),
             Event::CommandRefused(event) => {
                 let (part, reason, details) = (event.part, event.reason, CommandDetails::default());
                 self.rejections.push(Rejection { at, part, reason, details });
-                *self.reasons.change_or((stamp.0 / DAY_NS, reason), || 0) += 1;
+                let date = self.trading_days.common_date(self.instruments.len(), stamp);
+                *self.reasons.change_or((date, reason), || 0) += 1;
             }
             event => {
                 self.define(event, stamp);
@@ -269,6 +286,7 @@ impl TableBuffer {
 
     fn accepted(&mut self, mut order: Order) {
         order.contract = self.futures.take_terms(order.instrument);
+        order.details = self.next_details.take();
         self.cause = Some(Cause::Order(order.instrument, order.id));
         self.day(order.account, order.instrument, order.created).orders += 1;
         self.orders.put(order.id, order);
@@ -307,6 +325,7 @@ impl TableBuffer {
             taker_order: event.taker_order,
             buyer_is_maker: event.taker_side == Side::Sell,
         });
+        self.trading_days.add_trade(event.instrument, &bar, at.stamp);
         let opened = self.opened.entry(event.instrument).or_default();
         for (interval, opened) in INTERVALS.into_iter().zip(opened) {
             // The longest intervals come last. Usually none has ended.
@@ -404,21 +423,16 @@ impl TableBuffer {
         self.ledger.push(Entry { line: self.lines, ..entry });
     }
 
-    /// Returns the day of the newest command, whose rows may still change.
-    pub(crate) fn start_day(&mut self) -> u64 {
-        self.today = self.stamp.0 / DAY_NS;
-        self.today
-    }
-
     fn day(&mut self, account: AccountId, instrument: InstrumentId, stamp: Stamp) -> &mut Day {
         let futures = self.futures.is_contract(instrument).then(FuturesDay::default);
         let new = || Day { futures, ..Day::default() };
-        self.days.change_or((stamp.0 / DAY_NS, account, instrument), new)
+        self.days
+            .change_or((self.trading_days.date_of(instrument, stamp), account, instrument), new)
     }
 
     /// Call this after all rows have been written.
     pub(crate) fn mark_written(&mut self) {
-        let (today, opened) = (self.stamp.0 / DAY_NS, &self.opened);
+        let opened = &self.opened;
         self.orders.mark_written(|_, order| order.is_open());
         self.futures.mark_written();
         self.lists.mark_written(|_, list| !list.is_done);
@@ -428,9 +442,12 @@ impl TableBuffer {
         self.assets.mark_written(|_, ()| true);
         self.days.mark_written(|_, _| true);
         self.reasons.mark_written(|_, _| true);
-        if std::mem::replace(&mut self.today, today) != today {
-            self.days.evict_where(|(day, ..)| *day < today);
-            self.reasons.evict_where(|(day, _)| *day < today);
+        self.trading_days.rows.mark_written(|_, _| true);
+        let first = self.trading_days.first_open_date(self.stamp);
+        if std::mem::replace(&mut self.first_open_date, first) != first {
+            self.days.evict_where(|(day, ..)| *day < first);
+            self.reasons.evict_where(|(day, _)| *day < first);
+            self.trading_days.rows.evict_where(|(day, _)| *day < first);
         }
         self.bars.mark_written(|(instrument, interval, open_stamp), _| {
             let index = INTERVALS.iter().position(|it| it == interval);

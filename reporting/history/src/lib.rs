@@ -21,6 +21,7 @@ pub mod tables;
 mod target;
 #[cfg(test)]
 mod tests;
+mod trading_days;
 mod value;
 
 pub use error::Error;

@@ -196,6 +196,9 @@ fn named(command: &Command) -> CommandDetails {
         Command::SetTradingRules(it) => (None, text(&it.symbol)),
         Command::SetCalendar(it) => (None, text(&it.symbol)),
         Command::SetTradingCalendar(set) => (None, text(&set.symbol)),
+        Command::EndTradingDay(end) => (None, text(&end.symbol)),
+        Command::SetPhase(set) => (None, text(&set.symbol)),
+        Command::LiftHalt(lift) => (None, text(&lift.symbol)),
         _ => (None, None),
     };
     CommandDetails { account, symbol, ..CommandDetails::default() }

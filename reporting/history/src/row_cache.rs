@@ -71,6 +71,10 @@ impl<K: Copy + Eq + Hash + Ord, V> RowCache<K, V> {
         self.rows.retain(|key, row| row.is_changed || !predicate(key));
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.rows.len()
+    }
+
     pub(crate) fn changed_len(&self) -> usize {
         self.changed.len()
     }

@@ -11,7 +11,8 @@ use protocol::futures::PositionSide;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::{
     AccountId, Amount, AssetId, CommandPart, InstrumentDefinition, InstrumentId, InstrumentStatus,
-    OrderId, OrderListId, PegPrice, Price, Quantity, RejectReason, Sequence, Side, Stamp, TradeId,
+    OrderId, OrderListId, PegPrice, Price, Quantity, RejectReason, Sequence, ShortSale, Side,
+    Stamp, TradeId,
 };
 
 use crate::names::Names;
@@ -29,7 +30,13 @@ pub(crate) fn reason_text(reason: RejectReason) -> String {
     format!("{reason:?}")
 }
 
-pub(crate) fn order<'a>(order: &'a Order, names: &'a Names, rejection: &'a str) -> [Value<'a>; 35] {
+pub(crate) fn order<'a>(
+    order: &'a Order,
+    names: &'a Names,
+    rejection: &'a str,
+    expire_date: Option<&'a str>,
+) -> [Value<'a>; 38] {
+    let details = order.details();
     let Order { terms, contract, .. } = *order;
     [
         order.id.0.into(),
@@ -70,6 +77,12 @@ pub(crate) fn order<'a>(order: &'a Order, names: &'a Names, rejection: &'a str) 
         contract.map(|it| it.is_reduce_only).into(),
         contract.map(|it| it.source.as_str()).into(),
         contract.and_then(|it| unless_zero(it.algo.0)).into(),
+        expire_date.into(),
+        Some(details.short_sale)
+            .filter(|mark| *mark != ShortSale::None)
+            .map(ShortSale::as_str)
+            .into(),
+        Some(details.customer_account.as_str()).filter(|name| !name.is_empty()).into(),
     ]
 }
 

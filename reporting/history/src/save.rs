@@ -3,14 +3,14 @@
 use accounts::Order;
 use bus::Fingerprint;
 use marketdata::{Bar, Interval};
-use protocol::command::{OrderTerms, account_permission};
-use protocol::date::day_text;
+use protocol::command::{CustomerAccount, OrderDetails, OrderTerms, account_permission};
+use protocol::date::{day_text, parse_day};
 use protocol::event::{AccountDefined, MatchPrevented, OrderListAccepted};
 use protocol::futures::{ContractTerms, OrderSource, PositionSide};
 use protocol::{
     AccountId, AlgoId, CloseReason, InstrumentId, InstrumentStatus, OrderId, OrderKind,
     OrderListId, OrderListKind, OrderStatus, PegPrice, PreventedMatchId, Price, Quantity,
-    RejectReason, Side, Stamp, StpMode, TimeInForce, TradeId,
+    RejectReason, ShortSale, Side, Stamp, StpMode, TimeInForce, TradeId,
 };
 
 use crate::buffer::{INTERVALS, TableBuffer};
@@ -19,7 +19,7 @@ use crate::error::Error;
 use crate::names::Ids;
 use crate::rows::{self, Day, FuturesDay, Instrument, List, Money, Prices, reason_text};
 use crate::tables::*;
-use crate::value::Row;
+use crate::value::{Row, unless_zero};
 
 /// The part of the log that the tables contain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -66,6 +66,7 @@ pub(crate) fn write(
     write_changed(buffer, database)?;
     write_new(buffer, database)?;
     buffer.futures.write(&buffer.names, database)?;
+    buffer.trading_days.write(&buffer.names, database)?;
     let (log_id, hash) = (format!("{:032x}", to.log_id), format!("{:016x}", to.hash));
     database.write(&PROGRESS, &mut |put| {
         put(&[
@@ -111,7 +112,8 @@ fn write_changed(buffer: &mut TableBuffer, database: &mut dyn Database) -> Resul
     database.write(&ORDERS, &mut |put| {
         orders.changed().try_for_each(|(_, order)| {
             let rejection = order.refusal.map(reason_text).unwrap_or_default();
-            put(&rows::order(order, names, &rejection))
+            let expire_date = unless_zero(order.details().expire_date).map(day_text);
+            put(&rows::order(order, names, &rejection, expire_date.as_deref()))
         })
     })?;
     database.write(&ORDER_LISTS, &mut |put| {
@@ -256,9 +258,12 @@ fn load_running(
     database: &mut dyn Database,
     ids: &Ids,
 ) -> Result<(), Error> {
-    let today = buffer.start_day();
-    database.read(&DAILY, &format!("day = '{}'", day_text(today)), &mut |row| {
-        let key = (today, ids.account(row.text("account")?)?, ids.instrument(row.text("symbol")?)?);
+    buffer.trading_days.load(database, ids, buffer.stamp)?;
+    let open_days =
+        format!("day >= '{}'", day_text(buffer.trading_days.first_open_date(buffer.stamp)));
+    database.read(&DAILY, &open_days, &mut |row| {
+        let date = parse_day(row.text("day")?)?;
+        let key = (date, ids.account(row.text("account")?)?, ids.instrument(row.text("symbol")?)?);
         let day = Day {
             orders: row.integer("orders")?,
             closed: row.integer("closed")?,
@@ -282,9 +287,9 @@ fn load_running(
         buffer.days.load(key, day);
         Some(())
     })?;
-    let of_day = format!("day = '{}'", day_text(today));
-    database.read(&DAILY_REJECTIONS, &of_day, &mut |row| {
-        buffer.reasons.load((today, reason(row.text("reason")?)?), row.integer("count")?);
+    database.read(&DAILY_REJECTIONS, &open_days, &mut |row| {
+        let date = parse_day(row.text("day")?)?;
+        buffer.reasons.load((date, reason(row.text("reason")?)?), row.integer("count")?);
         Some(())
     })?;
     for (index, interval) in INTERVALS.into_iter().enumerate() {
@@ -306,7 +311,16 @@ pub(crate) fn order(row: Row<'_>, ids: &Ids) -> Option<Order> {
     let side = Side::parse(row.text("side")?)?;
     let close_reason = row.maybe_text("close_reason")?.map(CloseReason::parse);
     let rejection = row.maybe_text("refusal")?.map(reason);
+    let details = OrderDetails {
+        expire_date: row.maybe_text("expire_date")?.map_or(Some(0), parse_day)?.try_into().ok()?,
+        short_sale: row
+            .maybe_text("short_sale")?
+            .map_or(Some(ShortSale::None), ShortSale::parse)?,
+        customer_account: CustomerAccount::new(row.maybe_text("customer_account")?.unwrap_or(""))
+            .ok()?,
+    };
     Some(Order {
+        details: (details != OrderDetails::NONE).then(|| Box::new(details)),
         options: None,
         id: OrderId(row.integer("order_id")?),
         account: ids.account(row.text("account")?)?,

@@ -13,7 +13,7 @@ pub use futures::*;
 
 /// The version of these definitions. A new version may add tables, and nullable columns at the end of
 /// a table; `crate::migrate` derives the migration from their field `since`.
-pub const SCHEMA_VERSION: u32 = 3;
+pub const SCHEMA_VERSION: u32 = 4;
 
 /// The name under which the tables know the exchange's own account: it collects commissions, is the other
 /// side of deposits and withdrawals, and so makes every asset's changes sum to zero.
@@ -34,6 +34,7 @@ pub const TABLES: &[&Table] = &[
     &CANDLES,
     &DAILY,
     &DAILY_REJECTIONS,
+    &TRADING_DAYS,
     &REJECTIONS,
     &ORDER_LISTS,
     &PREVENTED_MATCHES,
@@ -63,7 +64,7 @@ pub const ORDERS: Table = Table {
         text("client_order_id", "the id that its owner gave it"),
         text("side", "BUY, SELL"),
         text("type", "LIMIT, MARKET …"),
-        text("time_in_force", "GTC, IOC, FOK"),
+        text("time_in_force", "GTC, IOC, FOK, DAY, GTD, OPG, CLS"),
         text(
             "status",
             "NEW, PARTIALLY_FILLED, PENDING_NEW: open; FILLED, CANCELED, EXPIRED, EXPIRED_IN_MATCH, REJECTED",
@@ -100,6 +101,9 @@ pub const ORDERS: Table = Table {
         text("source", "on a contract: client, algo, liquidation, delisting, deleveraging")
             .of_contracts(),
         integer("algo_id", "the algo order that placed it").of_contracts(),
+        text("expire_date", "the last trading date of a GTD order").added_in(4),
+        text("short_sale", "SHORT, SHORT_EXEMPT").added_in(4),
+        text("customer_account", "its owner's name for a customer: Account (1) in FIX").added_in(4),
     ],
     key: &["order_id"],
     is_append_only: false,
@@ -272,7 +276,7 @@ pub const CANDLES: Table = Table {
 pub const DAILY: Table = Table {
     name: "daily",
     since: 1,
-    about: "What an account did on an instrument in one day, UTC.",
+    about: "What an account did on an instrument in one day: its trading date, or else UTC.",
     columns: &[
         text("day", "as in 2026-12-24"),
         ACCOUNT,
@@ -309,7 +313,7 @@ pub const DAILY: Table = Table {
 pub const DAILY_REJECTIONS: Table = Table {
     name: "daily_rejections",
     since: 1,
-    about: "The number of rejections for a reason in one day, UTC.",
+    about: "The number of rejections for a reason in one day: the trading date if all instruments have one, or else UTC.",
     columns: &[
         text("day", "as in 2026-12-24"),
         text("reason", "as in `rejections`"),
@@ -433,6 +437,29 @@ pub const INSTRUMENTS: Table = Table {
         time("updated", "when it changed last"),
     ],
     key: &["symbol"],
+    is_append_only: false,
+    indexes: &[],
+};
+
+pub const TRADING_DAYS: Table = Table {
+    name: "trading_days",
+    since: 4,
+    about: "One trading date of an instrument whose calendar has trading days.",
+    columns: &[
+        text("day", "the trading date, as in 2026-12-18"),
+        SYMBOL,
+        flag("is_current", "it runs now, or opens next"),
+        time("began", "the end of the day before it"),
+        time("ended", "when the exchange ended it").nullable(),
+        number("open", "the official open").nullable(),
+        number("close", "the official close").nullable(),
+        integer("trades", "their number"),
+        amount("volume", "of the base asset"),
+        amount("quote_volume", "of the quote asset"),
+        integer("first_trade_id", "0 without trades"),
+        integer("last_trade_id", "0 without trades"),
+    ],
+    key: &["day", "symbol"],
     is_append_only: false,
     indexes: &[],
 };

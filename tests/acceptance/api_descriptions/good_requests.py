@@ -239,6 +239,8 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSetStatus": [{"status": "TRADING"}, {"status": "HALT"}],
         "adminSetRules": [{"bidLimitMultUp": "1.5"}],
         "adminSetCalendar": [{"entries": [{"days": "mon-fri", "time": "09:00:00", "status": "TRADING"}]}],
+        "adminSetPhase": [{"phase": "TRADING"}, {"phase": "CLOSING_AUCTION"}],
+        "adminEndDay": [{}],
         "adminPutFault": [HARMLESS_FAULT],
         "adminAddLane": [{"name": "named", "record": True}],
         "adminSetPrices": [{"follow": True}, {"mark": "100", "fundingRate": "-0.0001"}],
@@ -270,6 +272,12 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
     if "/lanes/" in operation.path:
         there["name"] = name
         change("POST", "lanes", {"name": name, "record": True})
+    if operation.path.endswith(("/phase", "/halt", "/end-of-day")):
+        closes = [{"days": "mon-sun", "time": "23:59:59", "status": "CLOSED"}]
+        calendar = {"entries": [{"days": "mon-sun", "time": "00:00:00", "status": "TRADING"}, *closes]}
+        # Only the first of these requests changes something.
+        url = f"{HTTP}/admin/v1/instruments/BNBUSDT/calendar"
+        assert requests.put(url, json=calendar | {"tradingDays": True}, headers=ADMIN).status_code in [200, 409]
     if operation.path.endswith("/mirror"):
         there["symbol"] = "BTCUSDT"
     if operation.path.endswith(("/prices", "/funding", "/move", "/positions/{symbol}")):

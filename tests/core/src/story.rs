@@ -28,6 +28,7 @@ fn story_commands_are_read_back_as_they_were_written() {
     let shape = Shape { accounts: 6, ..Shape::default() };
     read_back(RandomLog::new(3, shape));
     read_back(RandomLog::extended(4, shape));
+    read_back(RandomLog::stocks(4, shape));
     read_back(RandomLog::futures(5, shape));
 }
 

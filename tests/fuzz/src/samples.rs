@@ -28,9 +28,11 @@ pub fn samples() -> &'static Samples {
 fn collect() -> Samples {
     let shape = Shape { accounts: 16, open_orders: 200, ..Shape::default() };
     let (mut commands, mut events) = (BTreeMap::new(), BTreeMap::new());
-    for (mut log, steps) in
-        [(RandomLog::extended(5, shape), STEPS), (RandomLog::futures(5, shape), STEPS / 4)]
-    {
+    for (mut log, steps) in [
+        (RandomLog::extended(5, shape), STEPS),
+        (RandomLog::futures(5, shape), STEPS / 4),
+        (RandomLog::stocks(5, shape), STEPS / 4),
+    ] {
         let (mut slots, mut engine) = (slots(), Engine::new());
         for sequence in 1..=steps {
             let (stamp, command) = slots.resolve(&log.next());

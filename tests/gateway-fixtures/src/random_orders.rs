@@ -35,7 +35,7 @@ pub fn order(random: &mut Random) -> Order {
     // A pending order of a list is never by quote quantity.
     let quote_quantity = if status == OrderStatus::PendingNew { 0 } else { units(random) };
     Order {
-        time_in_force: random.pick(TimeInForce::ALL),
+        time_in_force: random.pick(TimeInForce::BINANCE),
         stp_mode: random.pick(StpMode::ALL),
         status,
         price: Price(units(random)),

@@ -26,6 +26,8 @@ mod phases;
 mod prevention;
 mod prices;
 mod risk;
+mod times_in_force;
+mod trading_days;
 mod triggers;
 mod venue;
 
@@ -33,6 +35,7 @@ use protocol::calendar::TradingCalendar;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AssetName, InstrumentDefinition};
+use protocol::trading_day::TradingDay;
 use protocol::*;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -157,6 +160,7 @@ struct Instrument {
     quote: AssetId,
     trading_rules: TradingRules,
     calendar: TradingCalendar,
+    day: Option<TradingDay>,
     has_history: bool,
     price_model: Option<price_model::PriceModelSet>,
     delists_at: Option<Stamp>,
@@ -212,6 +216,7 @@ struct Order {
     /// As accepted, with the quantity and the client order id of the last amend.
     request: OrderRequest,
     terms: OrderTerms,
+    details: Option<OrderDetails>,
     /// Set if its instrument is a contract.
     contract: Option<protocol::futures::ContractTerms>,
     /// The price determined by its peg; 0 if it is not pegged or has no price yet.
@@ -249,6 +254,8 @@ enum OrderLocation {
     Resting(u64),
     /// A market order in an auction, which waits outside the book.
     Collected,
+    /// An order for the close, before the final auction. (§40)
+    AwaitingClose,
 }
 
 /// A group of linked orders. (§12)
@@ -289,7 +296,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=18;
+const RULES: std::ops::RangeInclusive<u32> = 2..=19;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -400,16 +407,22 @@ impl Model {
             Command::SetTradingCalendar(command) => self.set_trading_calendar(command),
             Command::SetCommissionAsset(command) => self.set_commission_asset(command),
             Command::NewOrder(NewOrder { request, dry_run, .. }) => {
-                self.new_order(*request, OrderTerms::NONE, *dry_run)
+                self.new_order(*request, OrderTerms::NONE, None, *dry_run)
             }
             Command::NewOrderWithTerms(NewOrderWithTerms { request, terms, dry_run, .. }) => {
-                self.new_order(*request, *terms, *dry_run)
+                self.new_order(*request, *terms, None, *dry_run)
             }
+            Command::SetTradingDays(_)
+            | Command::EndTradingDay(_)
+            | Command::SetPhase(_)
+            | Command::LiftHalt(_)
+            | Command::NewOrderWithDetails(_)
+            | Command::CancelReplaceWithDetails(_) => self.execute_version_19(command),
             Command::NewOrderList(command) => self.new_order_list(command),
             Command::CancelOrder(command) => self.cancel_order(command),
             Command::CancelNamedOrder(command) => self.cancel_named_order(command),
             Command::CancelAllOrders(command) => self.cancel_all_orders(command),
-            Command::CancelReplace(command) => self.cancel_replace(command),
+            Command::CancelReplace(command) => self.cancel_replace(command, None),
             Command::AmendOrder(command) => self.amend_order(command),
             Command::ReplaceOrder(command) => self.replace_order(command),
             Command::ModifyOrder(command) => self.modify_order(command),
@@ -490,6 +503,7 @@ impl Order {
             id: OrderId(u64::MAX),
             request,
             terms,
+            details: None,
             contract: None,
             pegged_price: Price::ZERO,
             list: OrderListId::NONE,
@@ -542,7 +556,8 @@ impl Order {
     /// The hold that the order needs in its current state, if it is in no list. (§4.2, §11, §12)
     fn need(&self) -> i128 {
         let OrderRequest { kind, side, .. } = self.request;
-        let is_collected = self.location == OrderLocation::Collected;
+        let is_collected =
+            matches!(self.location, OrderLocation::Collected | OrderLocation::AwaitingClose);
         let cost = match side {
             _ if self.contract.is_some() => 0,
             Side::Buy if kind.is_limit() => notional(self.price(), Quantity(self.remaining())).0,

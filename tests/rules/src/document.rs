@@ -48,7 +48,7 @@ fn unknown_reasons(rules: &str) -> Vec<String> {
 #[test]
 fn the_rules_say_when_each_reason_is_given() {
     let docs = test_support::repository_path("docs/internals");
-    let rules = ["rules.md", "rules-venue.md", "rules-futures.md"]
+    let rules = ["rules.md", "rules-venue.md", "rules-futures.md", "rules-trading-days.md"]
         .map(|it| fs::read_to_string(docs.join(it)).unwrap())
         .concat();
     for reason in RejectReason::ALL {

@@ -11,3 +11,4 @@ mod golden;
 mod limits;
 mod model_equals_engine;
 mod simulated_market;
+mod trading_days;

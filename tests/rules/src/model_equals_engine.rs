@@ -149,8 +149,9 @@ mod random_markets {
     fn reach_every_event_and_every_rejection() {
         let (mut reasons, mut kinds) = (Vec::new(), Vec::new());
         let mut of_commands = std::collections::BTreeSet::new();
-        for seed in 0..48 {
-            let mut log = RandomLog::extended(seed, shape(seed));
+        let pairs = (0..48).map(|seed| RandomLog::extended(seed, shape(seed)));
+        let stocks = (0..4).map(|seed| RandomLog::stocks(seed, shape(seed)));
+        for mut log in pairs.chain(stocks) {
             let (mut model, mut slots) = (Model::new(), slots());
             for sequence in 1..=10_000 {
                 let (stamp, command) = slots.resolve(&log.next());
@@ -192,7 +193,6 @@ mod random_markets {
             CloseReason::ReduceOnly,
             CloseReason::Liquidation,
             CloseReason::Countdown,
-            CloseReason::GoodTillDate,
             CloseReason::Deleveraging,
         ];
         let closed = CloseReason::ALL
@@ -202,7 +202,7 @@ mod random_markets {
         let missing: Vec<_> = closed.filter(|it| !kinds.contains(it)).collect();
         assert!(missing.is_empty(), "never {missing:?}");
         let closings = kinds.iter().filter(|kind| kind.starts_with("closed ")).count();
-        assert_eq!(kinds.len() - closings, 54, "{kinds:?}");
+        assert_eq!(kinds.len() - closings, 57, "{kinds:?}");
         let missing: Vec<_> =
             rejections_of_version_7().filter(|it| !of_commands.contains(it)).collect();
         assert!(missing.is_empty(), "these commands were never rejected so: {missing:?}");

@@ -283,7 +283,7 @@ fn check(seed: u64, kept: usize, lag: usize) -> BTreeMap<&'static str, u64> {
     let mut tables = Tables { written: gateway(EVERYTHING), waiting: VecDeque::new() };
     let (mut random, mut counts) = (Random::new(seed), BTreeMap::new());
     let shape = Shape { instruments: 2, accounts: 3, open_orders: 40, ..Shape::default() };
-    RandomLog::extended(seed, shape).play(COMMANDS, |sequence, _, events| {
+    RandomLog::pairs_or_stocks(seed, shape).play(COMMANDS, |sequence, _, events| {
         let Some(Event::CommandBegan(began)) = events.first() else { return };
         let command_events = (*began, events.to_vec());
         follow(&mut few, &command_events);

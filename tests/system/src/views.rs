@@ -10,7 +10,7 @@ fn check(seed: u64, kept: Kept, interval: u64) {
     let shape = Shape { instruments: 3, accounts: 6, open_orders: 80, ..Shape::default() };
     let mut orders = 0;
     let (mut steady, mut renewed) = (Accounts::new(kept, 1), Accounts::new(kept, 2));
-    RandomLog::extended(seed, shape).play(COMMANDS, |Sequence(sequence), stamp, events| {
+    RandomLog::pairs_or_stocks(seed, shape).play(COMMANDS, |Sequence(sequence), stamp, events| {
         for accounts in [&mut steady, &mut renewed] {
             events.iter().for_each(|event| accounts.apply(event, stamp));
             accounts.settle();

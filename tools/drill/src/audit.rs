@@ -9,7 +9,6 @@ use certify::truth::{Fill, Order, Orders};
 use protocol::command::{AccountName, OrderRequest};
 use protocol::{
     AccountId, Event, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus, Records, Side,
-    TimeInForce,
 };
 use store::segment::LogKind;
 
@@ -89,7 +88,7 @@ impl Audit {
             symbol: self.symbols.get(&request.instrument).cloned().unwrap_or_default(),
             client_id: request.client_order_id.as_str().to_owned(),
             is_buy: request.side == Side::Buy,
-            rests: is_limit && request.time_in_force == TimeInForce::Gtc,
+            rests: is_limit && request.time_in_force.may_rest(),
             is_stop: matches!(request.kind, OrderKind::StopLoss | OrderKind::StopLossLimit),
             price: request.price,
             quantity: request.quantity,

@@ -44,6 +44,7 @@ mod fix;
 mod futures;
 mod mirror;
 mod settings;
+mod trading_days;
 mod words;
 
 use protocol::command::*;
@@ -181,12 +182,8 @@ impl StoryParser {
                 let symbol = next_name(words)?;
                 SetCalendar { envelope, symbol, entries: parse_calendar(words)? }.into()
             }
-            "hours" => {
-                let symbol = next_name(words)?;
-                let enters_phase = words.take("now");
-                let calendar = parse_trading_calendar(words)?;
-                calendar::SetTradingCalendar { envelope, symbol, calendar, enters_phase }.into()
-            }
+            "hours" => trading_days::parse_hours(words)?.into(),
+            "day" if trading_days::is_day_line(words) => trading_days::parse_day_line(words)?,
             "commission" if words.take("in") => {
                 let is_quote = words.take("quote");
                 if !is_quote && !words.take("received") {
@@ -459,6 +456,7 @@ impl StoryParser {
                 let with = with.ok_or("`with` and the new order are missing")?;
                 let mut new = Words(words.0.split_off(with));
                 new.take("with");
+                let details = trading_days::take_details(&mut new)?;
                 let (request, terms) = self.parse_request(account, InstrumentId(1), &mut new)?;
                 let command = CancelReplace {
                     terms,
@@ -475,14 +473,24 @@ impl StoryParser {
                     request,
                 };
                 new.end()?;
-                command.into()
+                match details {
+                    Some(details) => CancelReplaceWithDetails { plain: command, details }.into(),
+                    None => command.into(),
+                }
             }
             _ => {
                 let (dry_run, without) = (words.flag("dry"), words.flag("without_terms"));
                 let (request, terms) = self.parse_request(account, InstrumentId(1), words)?;
-                match terms == OrderTerms::NONE && !without {
-                    true => NewOrder { envelope, request, dry_run }.into(),
-                    false => NewOrderWithTerms { envelope, request, terms, dry_run }.into(),
+                let plain = NewOrderWithTerms { envelope, request, terms, dry_run };
+                match trading_days::take_details(words)? {
+                    Some(details) => {
+                        NewOrderWithDetails { plain, details, is_restored: words.flag("restored") }
+                            .into()
+                    }
+                    None if terms == OrderTerms::NONE && !without => {
+                        NewOrder { envelope, request, dry_run }.into()
+                    }
+                    None => plain.into(),
                 }
             }
         })

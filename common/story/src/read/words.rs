@@ -6,7 +6,7 @@ use protocol::*;
 use std::collections::VecDeque;
 
 use crate::words::*;
-use protocol::date::days;
+use protocol::date::parse_day;
 
 /// A parsed value, or a message that says what is wrong with the line.
 pub(super) type ParseResult<T> = Result<T, String>;
@@ -110,7 +110,7 @@ macro_rules! word {
     })* };
 }
 word!(OrderListKind Side OrderKind TimeInForce StpMode InstrumentStatus KeyKind FeeScope RateLimitKind RateLimitInterval);
-word!(AlgoKind MarginType PositionSide PriceMatch);
+word!(AlgoKind MarginType PositionSide PriceMatch ShortSale);
 
 pub(super) fn parse_word<W: Word>(text: &str) -> ParseResult<W> {
     W::parse_text(&text.to_ascii_uppercase())
@@ -223,7 +223,5 @@ pub(super) fn parse_time(text: &str) -> ParseResult<i128> {
 
 /// `YYYY-MM-DD`: the stamp of its midnight.
 pub(super) fn parse_date(text: &str) -> Option<u64> {
-    let mut parts = text.split('-').map(|part| part.parse().ok());
-    let date = (parts.next()??, parts.next()??, parts.next()??);
-    days(date).filter(|_| parts.next().is_none())?.checked_mul(DAY_NS)
+    parse_day(text)?.checked_mul(DAY_NS)
 }

@@ -107,6 +107,36 @@ impl CommandFormatter<'_> {
                 write!(out, "hours {}{now}", self.named(&set.symbol))?;
                 write_trading_calendar(&set.calendar, out)
             }
+            Command::SetTradingDays(set) => {
+                write!(out, "day limit {} ", rate(set.price_limit))?;
+                out.write_str(&self.command_line(&set.plain.into()))
+            }
+            Command::EndTradingDay(end) if end.symbol.is_empty() => {
+                write!(out, "day end all {}", date::day_text(end.date.into()))
+            }
+            Command::EndTradingDay(end) => {
+                write!(
+                    out,
+                    "day end {} {}",
+                    self.named(&end.symbol),
+                    date::day_text(end.date.into())
+                )
+            }
+            Command::SetPhase(set) => {
+                write!(out, "day phase {} {}", self.named(&set.symbol), set.phase)
+            }
+            Command::LiftHalt(lift) => write!(out, "day resume {}", self.named(&lift.symbol)),
+            Command::NewOrderWithDetails(NewOrderWithDetails { plain, details, is_restored }) => {
+                write!(out, "{} ", self.account(plain.request.account))?;
+                self.write_request(&plain.request, &plain.terms, out)?;
+                self.write_details(details, out)?;
+                out.write_str(if plain.dry_run { " dry" } else { "" })?;
+                out.write_str(if *is_restored { " restored" } else { "" })
+            }
+            Command::CancelReplaceWithDetails(replace) => {
+                self.write_order_command(&replace.plain.into(), out)?;
+                self.write_details(&replace.details, out)
+            }
             Command::SetCommissionAsset(set) => out.write_str(commission_asset(set.is_quote)),
             Command::SetCalendar(it) => {
                 write!(out, "calendar {}", self.named(&it.symbol))?;

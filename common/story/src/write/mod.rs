@@ -12,6 +12,7 @@ mod mirror;
 mod names;
 mod recorder;
 mod settings;
+mod trading_days;
 mod values;
 mod wording;
 
@@ -224,6 +225,18 @@ impl Story {
             Event::TradingCalendarSet(set) => {
                 write!(out, "hours {}", self.names.symbol(set.instrument))?;
                 write_trading_calendar(&set.calendar, out)
+            }
+            Event::TradingDaySet(set) => {
+                write!(out, "day {}", self.names.symbol(set.instrument))?;
+                trading_days::write_day(&set.day, out)
+            }
+            Event::TradingDayEnded(ended) => {
+                write!(out, "ended {}", self.names.symbol(ended.instrument))?;
+                trading_days::write_day_prices(&ended.prices, out)
+            }
+            Event::OrderDetailsSet(set) => {
+                write!(out, "order #{}", set.order)?;
+                self.wording(Form::Short).write_details(&set.details, out)
             }
             Event::CommissionAssetSet(set) => out.write_str(commission_asset(set.is_quote)),
             Event::CalendarSet(it) => {

@@ -42,6 +42,8 @@ pub struct Params<'a> {
     usual_entries: [u8; 16],
     /// The [`name_bit`]s of the other entries. Most such names that are looked up were not sent.
     other_bits: u64,
+    /// They are from standard FIX, whose client order ids may have more characters than Binance allows.
+    pub is_of_standard_fix: bool,
 }
 
 /// Numbers the names that most orders and cancels have. For a literal name this is done at compile time, so finding its
@@ -142,9 +144,9 @@ impl<'a> Params<'a> {
             value: own(&it.value),
             is_null: it.is_null,
         };
-        let Params { excess, usual_entries, other_bits, .. } = *self;
+        let Params { excess, usual_entries, other_bits, is_of_standard_fix, .. } = *self;
         let entries = self.entries.iter().map(entry).collect();
-        Params { entries, excess, usual_entries, other_bits }
+        Params { entries, excess, usual_entries, other_bits, is_of_standard_fix }
     }
 
     /// Errors: the index of the entry that has this name already.

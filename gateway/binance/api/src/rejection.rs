@@ -131,6 +131,24 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             rejected,
             "A market order to buy needs an upper price limit during an auction.",
         ),
+        R::NoTradingDays => no_trading_days(),
+        R::InvalidExpireDate => {
+            ApiError::new(rejected, "The expire date is before the trading date.")
+        }
+        R::NoOpeningAuction => ApiError::new(
+            rejected,
+            "An order for the opening is accepted only during the opening auction.",
+        ),
+        R::NoClosingAuction => {
+            ApiError::new(rejected, "No closing auction is left in this trading day.")
+        }
+        R::NotInAuction => ApiError::new(
+            rejected,
+            "An auction is running, and does not accept this order type or time in force.",
+        ),
+        R::DailyPriceLimit => {
+            ApiError::new(rejected, "The price is outside of the daily price limit.")
+        }
         R::KillSwitch => ApiError::new(rejected, "This action is disabled on this account."),
         R::OrderNotionalLimit => {
             ApiError::new(rejected, "Risk limit: the order's notional is above the maximum.")
@@ -224,6 +242,13 @@ const fn kind_not_allowed(kind: OrderKind) -> &'static str {
         OrderKind::TakeProfitLimit => "Take profit limit orders are not supported for this symbol.",
         OrderKind::Limit | OrderKind::LimitMaker => "Unsupported order combination",
     }
+}
+
+/// Binance's error for a time in force that it does not have.
+#[cold]
+pub fn no_trading_days() -> ApiError {
+    ApiError::new(-1115, "Invalid timeInForce.")
+        .with_advice("DAY, GTD, OPG and CLS need a symbol whose calendar has trading_days = true")
 }
 
 #[cfg(test)]

@@ -112,7 +112,7 @@ impl<'a> UsualOrder<'a> {
             "symbol" => self.symbol, text(scanner);
             "side" => self.side, one_of!(scanner; "BUY" => Buy, "SELL" => Sell);
             "type" => self.kind, one_of!(scanner; "LIMIT" => Limit, "LIMIT_MAKER" => LimitMaker, "MARKET" => Market);
-            "timeInForce" => self.time_in_force, one_of!(scanner; "GTC" => Gtc, "IOC" => Ioc, "FOK" => Fok);
+            "timeInForce" => self.time_in_force, one_of!(scanner; "GTC" => Gtc, "IOC" => Ioc, "FOK" => Fok, "DAY" => Day);
             "price" => self.price, text(scanner).and_then(short_units).map(Price);
             "quantity" => self.quantity, text(scanner).and_then(short_units).map(Quantity);
             "timestamp" => self.timestamp, text(scanner).and_then(short_integer);

@@ -10,11 +10,13 @@ pub(crate) use lists::{amended_list, list_status, order_list};
 use gateway_core::facts::{BalanceFacts, FillFacts};
 use gateway_core::json::Json;
 use protocol::command::ClientOrderId;
+use protocol::command::OrderDetails;
+use protocol::date::day_text;
 use protocol::event::MatchPrevented;
 use protocol::instrument::Symbol;
 use protocol::{
-    Amount, CloseReason, ExecutionId, OrderId, OrderListId, Quantity, RejectReason, Stamp, StpMode,
-    notional,
+    Amount, CloseReason, ExecutionId, OrderId, OrderListId, Quantity, RejectReason, ShortSale,
+    Stamp, StpMode, notional,
 };
 
 use accounts::{Fill, Order};
@@ -45,11 +47,12 @@ pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
         CloseReason::Interrupted | CloseReason::Exchange => Some("EXCHANGE_CANCELED"),
         CloseReason::Amended => Some("EXHAUSTED"),
         CloseReason::Requested | CloseReason::SelfTrade | CloseReason::Disconnected => None,
+        // Binance has no value for these, and its clients reject an unknown one.
+        CloseReason::EndOfDay | CloseReason::EndOfAuction | CloseReason::GoodTillDate => None,
         // Only orders on contracts close for these reasons.
         CloseReason::ReduceOnly
         | CloseReason::Liquidation
         | CloseReason::Countdown
-        | CloseReason::GoodTillDate
         | CloseReason::Deleveraging => None,
     }
 }
@@ -112,7 +115,7 @@ fn common_fields(json: &mut Json, order: &Order) {
     json.decimal_field("origQuoteOrderQty", order.quote_quantity);
     json.decimal_field("cummulativeQuoteQty", order.executed_quote);
     json.enum_field("status", order.status);
-    json.enum_field("timeInForce", order.time_in_force);
+    json.enum_field("timeInForce", order.time_in_force.for_binance());
     json.enum_field("type", order.kind);
     json.enum_field("side", order.side);
 }
@@ -164,6 +167,31 @@ fn labels_and_ends(json: &mut Json, order: &Order) {
     }
     if let Some(reason) = expiry_reason(order) {
         json.text_field("expiryReason", reason);
+    }
+    stock_fields(json, order);
+}
+
+/// Writes the fields that Binance does not have. Its clients ignore an unknown field, but reject an unknown value of
+/// `timeInForce`.
+#[inline(always)]
+fn stock_fields(json: &mut Json, order: &Order) {
+    if order.time_in_force.needs_trading_days() {
+        json.enum_field("validity", order.time_in_force);
+    }
+    if let Some(details) = &order.details {
+        detail_fields(json, details);
+    }
+}
+
+fn detail_fields(json: &mut Json, details: &OrderDetails) {
+    if details.expire_date != 0 {
+        json.text_field("expireDate", &day_text(details.expire_date.into()));
+    }
+    if details.short_sale != ShortSale::None {
+        json.text_field("shortSale", details.short_sale.as_str());
+    }
+    if !details.customer_account.is_empty() {
+        json.text_field("customerAccount", details.customer_account.as_str());
     }
 }
 
@@ -238,7 +266,7 @@ pub(crate) fn amended(
         json.decimal_field("quoteOrderQty", order.quote_quantity);
         json.decimal_field("cumulativeQuoteQty", order.executed_quote);
         json.enum_field("status", order.status);
-        json.enum_field("timeInForce", order.time_in_force);
+        json.enum_field("timeInForce", order.time_in_force.for_binance());
         json.enum_field("type", order.kind);
         json.enum_field("side", order.side);
         if let Some(stamp) = order.working {
@@ -313,7 +341,7 @@ pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol
     json.inline_field("c", report.client_order_id);
     json.enum_field("S", order.side);
     json.enum_field("o", order.kind);
-    json.enum_field("f", order.time_in_force);
+    json.enum_field("f", order.time_in_force.for_binance());
     json.decimal_field("q", order.shown_quantity());
     json.decimal_field("p", order.price);
     json.decimal_field("P", order.stop_price);
@@ -381,6 +409,7 @@ pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol
     if let Some(reason) = expiry_reason(order) {
         json.text_field("eR", reason);
     }
+    stock_fields(json, order);
 }
 
 /// An order that was never accepted has no ids, which is shown as -1.

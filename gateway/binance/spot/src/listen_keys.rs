@@ -79,7 +79,7 @@ impl ClientApi for ListenKeyStreams {
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
-        self.users.apply(event, (command.sequence, command.stamp), &views.accounts, &views.market);
+        self.users.apply(event, command, &views.accounts, &views.market);
     }
 
     fn settle(&mut self, views: &Views) {

@@ -3,7 +3,7 @@
 
 use binance_api::params::{Params, parse_units};
 use gateway_core::error::ApiError;
-use protocol::command::{ClientOrderId, ModifyOrder};
+use protocol::command::{ClientOrderId, ModifyOrder, OrderDetails};
 use protocol::number::parse_decimal;
 use protocol::{
     CancelRestrictions, OrderKind, PegPrice, Price, Quantity, Side, StpMode, TimeInForce,
@@ -51,7 +51,7 @@ pub struct CancelFields {
 /// The fields of a request that needs no text parameters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TypedFields {
-    NewOrder(NewOrderFields),
+    NewOrder(NewOrderFields, Option<OrderDetails>),
     Cancel(CancelFields),
     /// A change that was compared with its order. A reduction keeps the order's price, and does not raise its quantity.
     Modify {
@@ -71,10 +71,10 @@ pub fn parse_amount(text: &str) -> Option<u64> {
     parse_units("", text).ok()
 }
 
-/// Reads the id that a request gives to an order or a cancel. Returns `None` if its parameter would be rejected.
+/// Reads a client order id of standard FIX. Returns `None` if its parameter would be rejected.
 #[inline]
 pub fn parse_client_order_id(text: &str) -> Option<ClientOrderId> {
-    ClientOrderId::new(text).ok().filter(accounts::ids::is_allowed)
+    ClientOrderId::new(text).ok().filter(accounts::ids::may_exist)
 }
 
 /// The parameter names of one order. A name is empty if the request has no such parameter.

@@ -413,9 +413,10 @@ const fn kind(order: &Order) -> u8 {
 
 const fn time_in_force(order: &Order) -> u8 {
     match order.time_in_force {
-        TimeInForce::Gtc => 0,
         TimeInForce::Ioc => 1,
         TimeInForce::Fok => 2,
+        // Binance's schema has only GTC for an order that rests.
+        _ => 0,
     }
 }
 

@@ -87,7 +87,7 @@ impl SentCommand {
 /// Handles a request whose new order exceeds the account's limit. A cancel-replace with CANCEL_ONLY becomes a
 /// cancel; any other request is rejected.
 fn over_the_limit(command: &Command, expect: &Expect, rejected: ApiError) -> CommandResult {
-    match (command, expect) {
+    match (command.plain().as_ref().unwrap_or(command), expect) {
         (Command::CancelReplace(it), Expect::CancelReplace { cancels_anyway: true, .. }) => {
             let cancel = CancelNamedOrder {
                 envelope: it.envelope,

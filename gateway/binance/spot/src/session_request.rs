@@ -219,7 +219,7 @@ impl TypedFields {
                 let command = validate_cancel(fields, envelope, owner.account, owner.instrument.id);
                 Some((Method::CancelOrder, command.ok()?))
             }
-            TypedFields::NewOrder(fields) => {
+            TypedFields::NewOrder(fields, details) => {
                 let order = validate(fields, owner).ok()?;
                 let OrderRequest { kind, quantity, quantity_unit, .. } = order.request;
                 let precision = match quantity_unit {
@@ -233,7 +233,7 @@ impl TypedFields {
                 }
                 // A session's responder does not depend on the kind of response.
                 let expect = Expect::Place { kind, response: ResponseKind::Ack };
-                Some((Method::PlaceOrder, (new_order(envelope, order, false), expect)))
+                Some((Method::PlaceOrder, (new_order(envelope, order, details, false), expect)))
             }
             TypedFields::Modify { command, is_reduction } => {
                 if command.instrument != owner.instrument.id

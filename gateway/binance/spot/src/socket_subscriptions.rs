@@ -72,7 +72,7 @@ impl ClientApi<OrderState> for SocketSubscriptions {
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
-        self.users.apply(event, (command.sequence, command.stamp), &state.accounts, &state.market);
+        self.users.apply(event, command, &state.accounts, &state.market);
     }
 
     fn settle(&mut self, state: &OrderState) {

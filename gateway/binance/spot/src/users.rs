@@ -17,10 +17,8 @@ use gateway_core::latency::{LatencyStats, report};
 use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::Market;
 use protocol::command::key_permission;
-use protocol::event::BalanceChanged;
-use protocol::{
-    AccountId, Amount, ApiKey, AssetId, Event, InstrumentId, Sequence, Stamp, TransferDirection,
-};
+use protocol::event::{BalanceChanged, CommandBegan};
+use protocol::{AccountId, Amount, ApiKey, AssetId, Event, InstrumentId, Stamp, TransferDirection};
 use rustc_hash::FxHashMap;
 use sbe::Writer;
 use websocket::frame::push_text;
@@ -317,13 +315,13 @@ impl Users {
         }
     }
 
-    /// Publishes an event of the command `sequence` to the affected accounts. The views have already applied
+    /// Publishes an event of this command to the affected accounts. The views have already applied
     /// it.
     #[inline]
     pub(crate) fn apply(
         &mut self,
         event: &Event,
-        (sequence, stamp): (Sequence, Stamp),
+        command: &CommandBegan,
         accounts: &Accounts,
         market: &Market,
     ) {
@@ -331,7 +329,7 @@ impl Users {
             // The most frequent event causes no report.
             Event::BalanceChanged(changed) => self.touch_asset(changed, market),
             _ if self.reporter.get_mut().ignores(event) || self.is_idle() => {}
-            _ => self.report(event, (sequence, stamp), accounts, market),
+            _ => self.report(event, command, accounts, market),
         }
     }
 
@@ -350,10 +348,16 @@ impl Users {
     fn report(
         &mut self,
         event: &Event,
-        (sequence, stamp): (Sequence, Stamp),
+        command: &CommandBegan,
         accounts: &Accounts,
         market: &Market,
     ) {
+        let CommandBegan { sequence, stamp, .. } = *command;
+        if let Some(account) = event.account_in_mass_report(command) {
+            for listener in self.listeners.get(&account).into_iter().flatten() {
+                listener.outbox.raise_limits();
+            }
+        }
         let publish = &mut |report: Report<'_>| match report {
             Report::Execution(execution) => self.publish_execution(execution, market),
             Report::List(list, status) => self.publish_list(list, status, stamp, market),

@@ -7,15 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use accounts::{Account, Accounts, Order};
 use marketdata::Instrument;
 use protocol::command::{
-    DefineAccount, LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithTerms, OrderRequest,
-    OrderTerms, RestoreOrder, SetIdempotencyWindow, SetInstrumentStatus, Transfer, TransferId,
-    account_permission,
+    DefineAccount, LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithDetails,
+    NewOrderWithTerms, OrderRequest, OrderTerms, RestoreOrder, SetIdempotencyWindow,
+    SetInstrumentStatus, Transfer, TransferId, account_permission,
 };
 use protocol::futures::{ContractOrderWithOptions, NewContractOrder};
 use protocol::instrument::Symbol;
 use protocol::{
     AccountId, Amount, AssetId, Command, Envelope, InstrumentStatus, OrderKind, OrderListId,
-    OrderListKind, Quantity, QuantityUnit, Stamp, TransferDirection,
+    OrderListKind, Quantity, QuantityUnit, Stamp, TimeInForce, TransferDirection,
 };
 
 use super::Views;
@@ -33,6 +33,8 @@ pub struct Checkpoint {
     /// Commands that place the open orders again, in the order of their priority.
     orders: Vec<Command>,
     statuses: Vec<(Symbol, InstrumentStatus)>,
+    /// The phases of the stocks that were halted.
+    halted_phases: Vec<(Symbol, InstrumentStatus)>,
     futures: FuturesCheckpoint,
     /// The outcome of the last revert to it, as JSON.
     pub last_revert: Option<String>,
@@ -45,6 +47,7 @@ impl Checkpoint {
             balances: balances(views),
             orders: open(views),
             statuses: statuses(views),
+            halted_phases: halted_phases(views),
             futures: FuturesCheckpoint::of(views),
             last_revert: None,
         }
@@ -79,8 +82,12 @@ impl Checkpoint {
         commands.extend(halted.iter().map(|it| set_status(*it, InstrumentStatus::Halt)));
         commands.extend(self.futures.restore_positions(views, &self.balances));
         commands.extend(halted.iter().map(|it| set_status(*it, InstrumentStatus::Trading)));
-        commands.extend(self.orders.iter().chain(&self.futures.algo_orders).cloned());
+        let (for_opening, others): (Vec<_>, Vec<_>) =
+            self.orders.iter().cloned().partition(is_for_opening);
+        commands.extend(others);
+        commands.extend(self.futures.algo_orders.iter().cloned());
         commands.extend(self.closings());
+        commands.extend(for_opening);
         commands.extend(window_s.map(set_window));
         commands
     }
@@ -125,7 +132,8 @@ impl Checkpoint {
 
     /// Returns the commands that close the markets that were closed.
     fn closings(&self) -> impl Iterator<Item = Command> {
-        let closed = self.statuses.iter().filter(|it| it.1 != InstrumentStatus::Trading);
+        let all = self.statuses.iter().chain(&self.halted_phases);
+        let closed = all.filter(|(_, status)| *status != InstrumentStatus::Trading);
         closed.map(|(symbol, status)| set_status(*symbol, *status))
     }
 }
@@ -133,7 +141,13 @@ impl Checkpoint {
 /// Returns the commands that open every market, so that orders can be placed.
 fn openings(views: &Views) -> impl Iterator<Item = Command> {
     let closed = statuses(views).into_iter().filter(|it| it.1 != InstrumentStatus::Trading);
-    closed.map(|(symbol, _)| set_status(symbol, InstrumentStatus::Trading))
+    // A halted stock reopens with an auction, which a second command ends.
+    let halted = views.market.all_instruments().filter(|instrument| {
+        instrument.day.is_some_and(|day| day.needs_auction) && !is_suspended(views, instrument)
+    });
+    let symbols =
+        closed.map(|(symbol, _)| symbol).chain(halted.map(|stock| stock.definition.symbol));
+    symbols.map(|symbol| set_status(symbol, InstrumentStatus::Trading))
 }
 
 fn set_window(window_s: u32) -> Command {
@@ -160,6 +174,19 @@ fn is_suspended(views: &Views, instrument: &Instrument) -> bool {
 fn statuses(views: &Views) -> Vec<(Symbol, InstrumentStatus)> {
     let own = views.market.all_instruments().filter(|it| !is_suspended(views, it));
     own.map(|it| (it.definition.symbol, it.definition.status)).collect()
+}
+
+fn halted_phases(views: &Views) -> Vec<(Symbol, InstrumentStatus)> {
+    let phase = |instrument: &Instrument| {
+        let day = instrument.day.filter(|day| day.status() != day.phase)?;
+        Some((instrument.definition.symbol, day.phase))
+    };
+    views.market.all_instruments().filter_map(phase).collect()
+}
+
+/// Whether this command places an order that only an opening auction accepts.
+fn is_for_opening(command: &Command) -> bool {
+    matches!(command.plain(), Some(Command::NewOrderWithTerms(new)) if new.request.time_in_force == TimeInForce::AtOpening)
 }
 
 fn balances(views: &Views) -> BTreeMap<(AccountId, AssetId), Amount> {
@@ -200,8 +227,11 @@ fn place_single(order: &Order) -> Command {
     let ListedOrder { request, terms } = recreate(order);
     let (envelope, dry_run) = (Envelope::INTERNAL, false);
     let Some(contract) = order.contract else {
-        return RestoreOrder { plain: NewOrderWithTerms { envelope, request, terms, dry_run } }
-            .into();
+        let plain = NewOrderWithTerms { envelope, request, terms, dry_run };
+        return match order.details.as_deref() {
+            Some(&details) => NewOrderWithDetails { plain, details, is_restored: true }.into(),
+            None => RestoreOrder { plain }.into(),
+        };
     };
     // In hedge mode the position side says that an order reduces.
     let position_side = contract.position_side;

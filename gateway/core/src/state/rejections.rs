@@ -210,6 +210,8 @@ impl RequestSummary {
             Command::ContractOrderWithOptions(_)
             | Command::AlgoOrderWithOptions(_)
             | Command::ModificationWithOptions(_)
+            | Command::NewOrderWithDetails(_)
+            | Command::CancelReplaceWithDetails(_)
                 if let Some(plain) = command.plain() =>
             {
                 RequestSummary::of(method, &plain)

@@ -44,6 +44,8 @@ const UNCOUNTED_BYTES_MAX: usize = 4 * 1024;
 /// After a large write a connection keeps this capacity instead, for this many small writes.
 const BURST_BYTES: usize = 512 * 1024;
 const BURST_WRITES: u32 = 256;
+/// With the default limits, a send queue then holds the reports of a million orders.
+const RAISED_LIMIT_FACTOR: usize = 16;
 
 /// The result of [`Outbox::hold`].
 pub(super) enum Hold {
@@ -60,6 +62,8 @@ struct Queue {
     frames_count: usize,
     /// The number of small writes after which the last burst counts as over.
     burst_writes: u32,
+    /// The limits are [`RAISED_LIMIT_FACTOR`] times as high, until the queue is empty.
+    has_raised_limits: bool,
     /// The places of responses that the view thread has yet to build, each as the bytes and the number of the
     /// frames before it. Nothing behind the first is written.
     reserved: VecDeque<(usize, usize)>,
@@ -174,7 +178,11 @@ impl Queue {
     #[inline]
     fn is_over(&self, limits: &OutboxLimits) -> bool {
         let count = self.frames_count + self.shared.len();
-        count > limits.messages_max || self.bytes() > limits.bytes_max
+        let exceeds = |factor: usize| {
+            count > limits.messages_max.saturating_mul(factor)
+                || self.bytes() > limits.bytes_max.saturating_mul(factor)
+        };
+        exceeds(1) && (!self.has_raised_limits || exceeds(RAISED_LIMIT_FACTOR))
     }
 
     #[inline]
@@ -383,6 +391,11 @@ impl Outbox {
         wake(queue);
     }
 
+    /// Call it before each report of an auction or of the end of a day. These come faster than any client reads.
+    pub fn raise_limits(&self) {
+        self.lock().has_raised_limits = true;
+    }
+
     /// Takes the next bytes to write, if any. Returns a reason if the connection is to be closed after the
     /// queued messages.
     pub fn take(&self, into: &mut Vec<u8>) -> Option<Close> {
@@ -415,6 +428,7 @@ impl Outbox {
         (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
         if queue.is_empty() {
             queue.pacing.drained();
+            queue.has_raised_limits = false;
         }
         let _ = self.share.set(queue.own_bytes());
         queue.close

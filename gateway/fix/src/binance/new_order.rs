@@ -140,7 +140,7 @@ pub(super) fn parameter<'a>(field: &Field<'a>) -> Option<(&'static str, &'a str)
         }
         tag::TIME_IN_FORCE => (
             "timeInForce",
-            TimeInForce::ALL.iter().find(|it| time_in_force(**it) == code)?.as_str(),
+            TimeInForce::BINANCE.iter().find(|it| time_in_force(**it) == code)?.as_str(),
         ),
         tag::SELF_TRADE_PREVENTION_MODE => (
             "selfTradePreventionMode",

@@ -180,7 +180,7 @@ pub(super) fn side(order: &Order) -> u8 {
 
 pub(super) fn shown_time_in_force(order: &Order) -> Option<u8> {
     let has_it = order.kind.is_limit() && order.kind != OrderKind::LimitMaker;
-    has_it.then(|| time_in_force(order.time_in_force))
+    has_it.then(|| time_in_force(order.time_in_force.for_binance()))
 }
 
 pub(super) fn trigger_direction(order: &Order) -> Option<u8> {

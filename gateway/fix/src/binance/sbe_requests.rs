@@ -92,7 +92,9 @@ pub(super) fn decode(frame: &[u8]) -> Option<SbeRequest<'_>> {
         frame.get(HEADER_BYTES..)?.split_at_checked(header.block_length.into())?;
     let client_order_id = valid(id(take_text8(&mut texts)?)?);
     let fields = match header.template {
-        template::NEW_ORDER_SINGLE => TypedFields::NewOrder(new_order(block, client_order_id)?),
+        template::NEW_ORDER_SINGLE => {
+            TypedFields::NewOrder(new_order(block, client_order_id)?, None)
+        }
         template::ORDER_CANCEL_REQUEST => {
             TypedFields::Cancel(cancel(block, &mut texts, client_order_id)?)
         }
@@ -141,7 +143,9 @@ fn new_order(block: &[u8], client_order_id: Field<ClientOrderId>) -> Option<NewO
     Some(NewOrderFields {
         side: valid(side),
         kind: valid(kind),
-        time_in_force: optional(in_force, |code| with_code(TimeInForce::ALL, time_in_force, code))?,
+        time_in_force: optional(in_force, |code| {
+            with_code(TimeInForce::BINANCE, time_in_force, code)
+        })?,
         quantity: optional(quantity, |mantissa| units(mantissa, quantity_unit).map(Quantity))?,
         quote_quantity: optional(cash, |mantissa| units(mantissa, price_unit).map(Quantity))?,
         price: optional(price, |mantissa| units(mantissa, price_unit).map(Price))?,
@@ -236,7 +240,9 @@ mod tests {
             sending_time: message.time(tag::SENDING_TIME).unwrap().unwrap(),
             symbol: params.get("symbol").unwrap(),
             fields: match method {
-                Method::PlaceOrder => TypedFields::NewOrder(NewOrderFields::of_params(&params)),
+                Method::PlaceOrder => {
+                    TypedFields::NewOrder(NewOrderFields::of_params(&params), None)
+                }
                 Method::CancelOrder => TypedFields::Cancel(CancelFields::of_params(&params)),
                 other => panic!("{other:?}"),
             },

@@ -122,6 +122,10 @@ impl Sender {
         self.close(text);
     }
 
+    pub(super) fn raise_limits(&self) {
+        self.0.outbox.raise_limits();
+    }
+
     /// Ends the connection without a Logout.
     pub(super) fn close(&self, reason: &str) {
         self.0.state.lock().end_reason.get_or_insert_with(|| reason.to_owned());

@@ -199,6 +199,11 @@ impl ClientApi<OrderState> for Sessions {
             Event::ReplacementRejected(_) => return,
             _ => {}
         }
+        if let Some(account) = event.account_in_mass_report(command) {
+            for entry in self.by_account.get(&account).into_iter().flatten() {
+                entry.sender.raise_limits();
+            }
+        }
         let (mut reporter, stamp) = (self.reporter, command.stamp);
         let acknowledged = self.acknowledged().filter(|_| is_acknowledgment(event));
         let publish = &mut |report: Report<'_>| {

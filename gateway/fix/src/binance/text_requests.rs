@@ -69,7 +69,9 @@ fn new_order<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
     let fields = NewOrderFields {
         side: valid(side),
         kind: valid(kind),
-        time_in_force: optional(in_force, |code| of_code(TimeInForce::ALL, time_in_force, code))?,
+        time_in_force: optional(in_force, |code| {
+            of_code(TimeInForce::BINANCE, time_in_force, code)
+        })?,
         quantity: optional(quantity, |text| amount(text).map(Quantity))?,
         quote_quantity: optional(cash, |text| amount(text).map(Quantity))?,
         price: optional(price, |text| amount(text).map(Price))?,
@@ -77,7 +79,7 @@ fn new_order<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
         client_order_id: valid(id(name?)?),
         ..NewOrderFields::default()
     };
-    Some((str::from_utf8(symbol?).ok()?, TypedFields::NewOrder(fields)))
+    Some((str::from_utf8(symbol?).ok()?, TypedFields::NewOrder(fields, None)))
 }
 
 fn cancel<'a>(body: &[fix::Field<'a>]) -> Option<(&'a str, TypedFields)> {
@@ -147,7 +149,9 @@ mod tests {
                     panic!("{fields:?} is rejected by the translation");
                 };
                 let translated = match method {
-                    Method::PlaceOrder => TypedFields::NewOrder(NewOrderFields::of_params(&params)),
+                    Method::PlaceOrder => {
+                        TypedFields::NewOrder(NewOrderFields::of_params(&params), None)
+                    }
                     Method::CancelOrder => TypedFields::Cancel(CancelFields::of_params(&params)),
                     other => panic!("{other:?}"),
                 };

@@ -1,5 +1,6 @@
 //! The content of snapshots and updates, before it is encoded.
 
+use protocol::trading_day::TradingDay;
 use protocol::{Amount, Price, Quantity, Side, Stamp, TradeId, UpdateId};
 
 /// The prices and quantities of the bids and of the asks, each from the best level outwards.
@@ -35,10 +36,49 @@ pub(super) struct TradeEntry {
     pub(super) time: Stamp,
 }
 
+/// The open or the close of a trading day.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct OfficialPrice {
+    /// MDEntryType (269).
+    pub(super) entry_type: u8,
+    pub(super) price: Price,
+    pub(super) date: u32,
+}
+
+impl OfficialPrice {
+    /// Returns the latest open and the latest close, as far as they exist and are requested.
+    pub(super) fn latest(
+        day: Option<&TradingDay>,
+        [has_open, has_close]: [bool; 2],
+    ) -> Vec<OfficialPrice> {
+        let mut prices = Vec::new();
+        let Some(&TradingDay { date, open, previous, .. }) = day else { return prices };
+        if has_open && open.is_zero() {
+            prices.push(OfficialPrice {
+                entry_type: b'4',
+                price: previous.open,
+                date: previous.date,
+            });
+        } else if has_open {
+            prices.push(OfficialPrice { entry_type: b'4', price: open, date });
+        }
+        if has_close {
+            prices.push(OfficialPrice {
+                entry_type: b'5',
+                price: previous.close,
+                date: previous.date,
+            });
+        }
+        prices.retain(|entry| entry.date != 0 && !entry.price.is_zero());
+        prices
+    }
+}
+
 pub(super) struct Snapshot<'a> {
     pub(super) levels: &'a Levels,
     /// Only in standard FIX.
     pub(super) trades: &'a [TradeEntry],
+    pub(super) official_prices: &'a [OfficialPrice],
     pub(super) last_update: UpdateId,
 }
 

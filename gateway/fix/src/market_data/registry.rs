@@ -182,6 +182,7 @@ impl MarketData {
             Event::Trade(trade) => trade.instrument,
             Event::BookChanged(change) => change.instrument,
             Event::SyntheticBookSet(set) => set.instrument,
+            Event::TradingDaySet(set) => set.instrument,
             _ => return,
         };
         let Some(subscriptions) = self.subscriptions.get_mut(&id) else { return };
@@ -193,6 +194,9 @@ impl MarketData {
             Event::BookChanged(change) => book_changed(instrument.depth.published(change)),
             Event::SyntheticBookSet(set) => {
                 instrument.depth.synthetic_changes(set).into_iter().for_each(book_changed)
+            }
+            Event::TradingDaySet(_) => {
+                subscriptions.iter_mut().for_each(|subscription| subscription.day_changed(output));
             }
             Event::Trade(Trade { trade: id, price, quantity, taker_side, .. }) => {
                 let trade = TradeEntry {

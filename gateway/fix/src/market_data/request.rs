@@ -36,6 +36,8 @@ pub(super) struct Content {
     /// Bids and asks.
     pub(super) sides: [bool; 2],
     pub(super) has_trades: bool,
+    /// The official open and close.
+    pub(super) official_prices: [bool; 2],
     /// The levels of each side in a snapshot; `usize::MAX` for all.
     pub(super) depth: usize,
     /// Each update is a new snapshot.
@@ -99,7 +101,7 @@ pub(super) fn parse<'a>(message: &Message<'a>, dialect: Dialect) -> Result<Reque
 }
 
 fn content(message: &Message<'_>, is_standard: bool) -> Result<Content, Error> {
-    let [bids, asks, has_trades] = entry_types(message)?;
+    let [bids, asks, has_trades, open, close] = entry_types(message, is_standard)?;
     if !is_standard && bids != asks {
         return Err(Rejection::one_side().into());
     }
@@ -131,20 +133,30 @@ fn content(message: &Message<'_>, is_standard: bool) -> Result<Content, Error> {
             );
         }
     };
-    Ok(Content { sides: [bids, asks], has_trades, depth, is_full_refresh })
+    Ok(Content {
+        sides: [bids, asks],
+        has_trades,
+        official_prices: [open, close],
+        depth,
+        is_full_refresh,
+    })
 }
 
-/// Returns whether bids, offers and trades are requested.
-fn entry_types(message: &Message<'_>) -> Result<[bool; 3], Error> {
-    let mut requested = [false; 3];
+/// Returns whether bids, offers, trades, the open and the close are requested.
+fn entry_types(message: &Message<'_>, is_standard: bool) -> Result<[bool; 5], Error> {
+    let (codes, expected) = if is_standard {
+        ("01245", "0 (bid), 1 (offer), 2 (trade), 4 (open) or 5 (close)")
+    } else {
+        ("012", "0 (bid), 1 (offer) or 2 (trade)")
+    };
+    let mut requested = [false; 5];
     for entry_type in group(message, tag::NO_MD_ENTRY_TYPES, tag::MD_ENTRY_TYPE)? {
-        let [digit @ b'0'..=b'2'] = entry_type else {
-            let expected = "0 (bid), 1 (offer) or 2 (trade)";
+        let Some(index) = codes.bytes().position(|code| entry_type == [code]) else {
             return Err(
                 Rejection::unsupported(Reason::EntryType, tag::MD_ENTRY_TYPE, expected).into()
             );
         };
-        if std::mem::replace(&mut requested[usize::from(digit - b'0')], true) {
+        if std::mem::replace(&mut requested[index], true) {
             return Err(Rejection::duplicate_entries("NoMDEntryTypes").into());
         }
     }

@@ -10,7 +10,7 @@ use protocol::{MILLISECOND_NS, Side};
 
 use super::binary;
 use super::book::{self, AllLevels, BestLevels};
-use super::entries::{BookUpdate, Snapshot, TradeEntry};
+use super::entries::{BookUpdate, OfficialPrice, Snapshot, TradeEntry};
 use super::request::Content;
 use super::session::{Dialect, Session};
 use super::text::TextWriter;
@@ -49,6 +49,9 @@ pub(super) struct Subscription {
     /// The trades that are not sent yet.
     trades: Vec<TradeEntry>,
     book: Book,
+    /// The latest ones, and whether a full refresh is due for them.
+    official_prices: Vec<OfficialPrice>,
+    has_new_official_price: bool,
     /// `None` if the book is sent after every command that changes it.
     interval_ns: Option<u64>,
 }
@@ -59,9 +62,14 @@ impl Subscription {
         let (content, dialect) = (recipient.content, recipient.session.dialect);
         let depth = &output.instrument.depth;
         let levels = book::levels(depth, &content);
+        let official_prices = recipient.official_prices(output.instrument);
         if content.has_book() || dialect == Dialect::Standard {
-            let snapshot =
-                Snapshot { levels: &levels, trades: &[], last_update: depth.last_update() };
+            let snapshot = Snapshot {
+                levels: &levels,
+                trades: &[],
+                official_prices: &official_prices,
+                last_update: depth.last_update(),
+            };
             recipient.send_snapshot(&snapshot, output);
         }
         let (has_all_levels, interval_ns) = match dialect {
@@ -80,7 +88,14 @@ impl Subscription {
             true => Book::All(AllLevels::new(&levels, depth.last_update())),
             false => Book::Best(BestLevels { sent: levels, is_stale: false }),
         };
-        Subscription { recipient, trades: Vec::new(), book, interval_ns }
+        Subscription {
+            recipient,
+            trades: Vec::new(),
+            book,
+            official_prices,
+            has_new_official_price: false,
+            interval_ns,
+        }
     }
 
     pub(super) fn trade(&mut self, trade: &TradeEntry, output: &mut Output<'_>) {
@@ -105,6 +120,24 @@ impl Subscription {
             Book::None => {}
             Book::All(book) => book.add(change),
             Book::Best(book) => book.is_stale = true,
+        }
+    }
+
+    pub(super) fn day_changed(&mut self, output: &mut Output<'_>) {
+        let Subscription { recipient, official_prices, .. } = self;
+        let before =
+            std::mem::replace(official_prices, recipient.official_prices(output.instrument));
+        for entry in official_prices.iter().filter(|entry| !before.contains(entry)) {
+            if recipient.content.is_full_refresh {
+                self.has_new_official_price = true;
+                continue;
+            }
+            let writer = recipient.writer(output.instrument);
+            recipient.session.sender.send(
+                MARKET_DATA_INCREMENTAL_REFRESH,
+                &|fields| writer.new_official_price(fields, entry),
+                output.wake_list,
+            );
         }
     }
 
@@ -154,9 +187,16 @@ impl Subscription {
             }
             Book::None | Book::All(_) => (false, &no_levels),
         };
-        if has_changed || !self.trades.is_empty() {
-            let snapshot =
-                Snapshot { levels, trades: &self.trades, last_update: depth.last_update() };
+        if std::mem::take(&mut self.has_new_official_price)
+            || has_changed
+            || !self.trades.is_empty()
+        {
+            let snapshot = Snapshot {
+                levels,
+                trades: &self.trades,
+                official_prices: &self.official_prices,
+                last_update: depth.last_update(),
+            };
             self.recipient.send_snapshot(&snapshot, output);
         }
     }
@@ -175,7 +215,15 @@ impl Recipient {
         };
         let trade = output.instrument.last_trade().filter(|_| self.content.has_trades).map(entry);
         let (levels, trades) = (&book::levels(depth, &self.content), trade.as_slice());
-        self.send_snapshot(&Snapshot { levels, trades, last_update: depth.last_update() }, output);
+        let official_prices = &self.official_prices(output.instrument);
+        self.send_snapshot(
+            &Snapshot { levels, trades, official_prices, last_update: depth.last_update() },
+            output,
+        );
+    }
+
+    fn official_prices(&self, instrument: &Instrument) -> Vec<OfficialPrice> {
+        OfficialPrice::latest(instrument.day.as_ref(), self.content.official_prices)
     }
 
     fn send_snapshot(&self, snapshot: &Snapshot<'_>, output: &mut Output<'_>) {

@@ -7,7 +7,7 @@ use fix::time::{self, Precision};
 use fix::{Fields, tag};
 use protocol::Side;
 
-use super::entries::{Action, BookUpdate, SIDES, Snapshot, TradeEntry};
+use super::entries::{Action, BookUpdate, OfficialPrice, SIDES, Snapshot, TradeEntry};
 
 /// MDEntryType (269) of a trade.
 const TRADE: u8 = b'2';
@@ -27,12 +27,15 @@ pub(super) struct TextWriter<'a> {
 
 impl TextWriter<'_> {
     pub(super) fn snapshot(&self, fields: &mut Fields<'_>, snapshot: &Snapshot<'_>) {
-        let Snapshot { levels, trades, last_update } = *snapshot;
+        let Snapshot { levels, trades, official_prices, last_update } = *snapshot;
         fields.text(tag::MD_REQ_ID, self.request_id).text(tag::SYMBOL, self.symbol);
         if !self.is_standard {
             fields.number(tag::LAST_BOOK_UPDATE_ID, last_update.0);
         }
-        fields.number(tag::NO_MD_ENTRIES, levels[0].len() + levels[1].len() + trades.len());
+        fields.number(
+            tag::NO_MD_ENTRIES,
+            levels[0].len() + levels[1].len() + trades.len() + official_prices.len(),
+        );
         for (side, levels) in SIDES.into_iter().zip(levels) {
             for &(price, quantity) in levels {
                 fields.char(tag::MD_ENTRY_TYPE, entry_type(side));
@@ -42,6 +45,17 @@ impl TextWriter<'_> {
         for trade in trades {
             standard_trade(fields.char(tag::MD_ENTRY_TYPE, TRADE), trade);
         }
+        for entry in official_prices {
+            official_price(fields.char(tag::MD_ENTRY_TYPE, entry.entry_type), entry);
+        }
+    }
+
+    pub(super) fn new_official_price(&self, fields: &mut Fields<'_>, entry: &OfficialPrice) {
+        fields.text(tag::MD_REQ_ID, self.request_id).number(tag::NO_MD_ENTRIES, 1);
+        fields
+            .char(tag::MD_UPDATE_ACTION, Action::New as u8)
+            .char(tag::MD_ENTRY_TYPE, entry.entry_type);
+        official_price(fields.text(tag::SYMBOL, self.symbol), entry);
     }
 
     pub(super) fn trades(&self, fields: &mut Fields<'_>, trades: &[TradeEntry]) {
@@ -96,6 +110,12 @@ impl TextWriter<'_> {
             }
         }
     }
+}
+
+fn official_price(fields: &mut Fields<'_>, entry: &OfficialPrice) {
+    fields
+        .decimal(tag::MD_ENTRY_PX, entry.price)
+        .text(tag::MD_ENTRY_DATE, fix_sessions::date_text(entry.date));
 }
 
 /// Writes price, quantity, date and time.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use binance_api::endpoint::Caller;
-use fix_sessions::{ConnectionId, Outgoing, Store, Transmit};
+use fix_sessions::{ConnectionId, Outgoing, Store};
 use gateway_core::state::{ClientApi, OrderCore, Views};
 use gateway_core::wire::outbox::Close;
 use gateway_core::{Gateway, StopNotice};
@@ -52,6 +52,7 @@ impl StandardFix {
             market_data: FxHashMap::default(),
             budgets: FxHashMap::default(),
             changed: Vec::new(),
+            has_status_changed: false,
         });
         let threads = gateway.order_threads.iter();
         let early_messages =
@@ -81,6 +82,8 @@ pub(crate) struct Connections {
     pub(super) budgets: FxHashMap<(AccountId, bool), LogBudget>,
     /// The account of each change of a session whose messages may not be sent yet.
     changed: Vec<AccountId>,
+    /// The current command may have changed the status of an instrument.
+    has_status_changed: bool,
 }
 
 impl Connections {
@@ -102,6 +105,9 @@ impl Connections {
         match event {
             Event::KeyRemoved(removed) => self.key_changed(&removed.key, views),
             Event::KeyAdded(added) => self.key_changed(&added.key, views),
+            Event::InstrumentStatusSet(_)
+            | Event::InstrumentDefined(_)
+            | Event::TradingDaySet(_) => self.has_status_changed = true,
             _ => {}
         }
         self.changed.extend(self.store.changed());
@@ -126,6 +132,26 @@ impl Connections {
         self.changed.dedup();
         for account in self.changed.drain(..) {
             self.trading.of(account).iter().for_each(|shared| shared.transmit(&self.store));
+        }
+    }
+
+    #[cold]
+    fn publish_statuses(&mut self, views: &Views) {
+        self.has_status_changed = false;
+        for shared in self.trading.all() {
+            let mut state = shared.lock();
+            let updates = state.status_subscriptions.take_updates(&views.market);
+            if !updates.is_empty()
+                && let Some(session) =
+                    state.connection.session().filter(|session| session.is_active())
+            {
+                updates.into_iter().for_each(|update| session.send(update));
+                shared.request_updates(&mut state);
+            }
+        }
+        for sender in self.market_data.values() {
+            let updates = sender.status_subscriptions.lock().take_updates(&views.market);
+            updates.into_iter().for_each(|update| sender.write_next(update));
         }
     }
 
@@ -168,7 +194,10 @@ impl ClientApi for Connections {
         }
     }
 
-    fn settle(&mut self, _: &Views) {
+    fn settle(&mut self, views: &Views) {
+        if self.has_status_changed {
+            self.publish_statuses(views);
+        }
         let unsent = self.changed.len();
         if unsent >= UNSENT_MAX || unsent * KEPT_PER_UNSENT >= self.store.kept_max() {
             self.transmit_changed();
@@ -205,7 +234,7 @@ impl ClientApi for Connections {
             }
         }
         for session in self.market_data.values() {
-            session.write(&Transmit::of(*session.next_number(), news.clone()));
+            session.write_next(news.clone());
         }
     }
 

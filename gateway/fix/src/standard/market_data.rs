@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use fix::frame::FrameError;
 use fix::{Message, msg_type, tag};
-use fix_sessions::{Logon, Outgoing, Output, Transmit, sequence_number};
+use fix_sessions::{Logon, Outgoing, Output, StatusRequest, Transmit, sequence_number};
 use gateway_core::gateway::OrderGuard;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::Close;
@@ -45,10 +45,14 @@ impl MarketDataSession {
             admitted.messages_max,
             now,
         );
-        let sender = Arc::new(MarketDataSender { admitted, last_number: Mutex::new(0) });
+        let sender = Arc::new(MarketDataSender {
+            admitted,
+            last_number: Mutex::new(0),
+            status_subscriptions: Mutex::default(),
+        });
         let is_reset_unasked = logon.number != 1;
         let response = Outgoing::logon(logon.heartbeat, logon.resets || is_reset_unasked);
-        sender.write(&Transmit::of(*sender.next_number(), response));
+        sender.write_next(response);
         api.connections.lock().market_data.insert(connection, Arc::clone(&sender));
         let subscriber =
             market_data::Session { connection, dialect: Dialect::Standard, sender: sender.clone() };
@@ -62,6 +66,17 @@ impl MarketDataSession {
         }
     }
 
+    /// The views stay locked until the response is queued, so that no update can precede it.
+    fn send_status(&self, request: StatusRequest, number: u32) {
+        // If the log fails, the gateway stops anyway.
+        let Ok(core) = self.api.gateway.current_views() else { return };
+        let response =
+            self.sender.status_subscriptions.lock().handle(request, number, &core.views.market);
+        if let Some(response) = response {
+            self.sender.write_next(response);
+        }
+    }
+
     fn flush(&mut self) {
         if self.session.wants_reset() {
             let mut number = self.sender.next_number();
@@ -72,7 +87,7 @@ impl MarketDataSession {
             match output {
                 Output::Send(message) => {
                     let is_logout = message.msg_type == msg_type::LOGOUT;
-                    self.sender.write(&Transmit::of(*self.sender.next_number(), message));
+                    self.sender.write_next(message);
                     if is_logout {
                         self.sender.admitted.client.outbox.close(Close::LoggedOut);
                     }
@@ -116,10 +131,18 @@ impl Session for MarketDataSession {
                 let reject = self.api.market_data.handle(core, &self.subscriber, message).err()?;
                 Some(Outgoing::reject(number, kind, &reject))
             }
+            kind @ (msg_type::SECURITY_STATUS_REQUEST
+            | msg_type::TRADING_SESSION_STATUS_REQUEST) => {
+                let request = StatusRequest::parse(message);
+                let reject = request
+                    .map(|request| core.unlocked(|| self.send_status(request, number)))
+                    .err()?;
+                Some(Outgoing::reject(number, kind, &reject))
+            }
             kind => Some(Outgoing::unsupported(
                 number,
                 kind,
-                "This port supports the message types V and x.",
+                "This port supports the message types V, x, e and g.",
             )),
         });
         let fault = rejection.map(|rejection| {

@@ -1,7 +1,7 @@
 //! Numbers and queues the messages of a standard market data session.
 
 use fix::{Fields, Header};
-use fix_sessions::{Outgoing, Transmit};
+use fix_sessions::{Outgoing, StatusSubscriptions, Transmit};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::Close;
 use parking_lot::{Mutex, MutexGuard};
@@ -15,6 +15,7 @@ pub(super) struct MarketDataSender {
     pub(super) admitted: Admitted,
     /// Locked until the message is queued, because the view thread and the connection both send.
     pub(super) last_number: Mutex<u32>,
+    pub(super) status_subscriptions: Mutex<StatusSubscriptions>,
 }
 
 impl MarketDataSender {
@@ -32,8 +33,12 @@ impl MarketDataSender {
             .push_framed(true, None, |out| message.write(comp_ids.header(machine_time()), out));
     }
 
+    pub(super) fn write_next(&self, message: Outgoing) {
+        self.write(&Transmit::of(*self.next_number(), message));
+    }
+
     pub(super) fn log_out(&self, text: &str, reason: Close) {
-        self.write(&Transmit::of(*self.next_number(), Outgoing::logout(text)));
+        self.write_next(Outgoing::logout(text));
         self.admitted.client.outbox.close(reason);
     }
 }

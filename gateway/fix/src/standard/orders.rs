@@ -76,6 +76,13 @@ pub(super) fn run(
                     .for_each(|it| it.end_request(Some(request.clone())))
             })
         }
+        RequestKind::MarketStatus(request) => {
+            let response = state.status_subscriptions.handle(request, ids.number, &views.market);
+            if let Some(session) = connection.session() {
+                session.end_request(response);
+            }
+            Ok(())
+        }
         _ if shared.admitted.client.role == Role::DropCopy => Err(Rejection::unsupported(
             "A drop copy session cannot trade. Use the order entry port.",
         )),
@@ -155,7 +162,7 @@ fn endpoint_of(
             }
         }
         RequestKind::Rejected(rejection) => return Err(rejection.clone()),
-        RequestKind::Status(_) => None,
+        RequestKind::Status(_) | RequestKind::MarketStatus(_) => None,
     };
     endpoint.ok_or_else(|| Rejection::unsupported("This operation is not supported."))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use binance_api::endpoint::Caller;
 use fix::msg_type;
-use fix_sessions::{Clocks, CompIds, Connection, Store, Transmit};
+use fix_sessions::{Clocks, CompIds, Connection, StatusSubscriptions, Store, Transmit};
 use gateway_core::state::OrderCore;
 use gateway_core::wire::outbox::{Close, Outbox};
 use parking_lot::{Mutex, MutexGuard};
@@ -70,6 +70,7 @@ pub(super) struct State {
     /// A message waits for an earlier request.
     pub(super) has_waiting_message: bool,
     pub(super) open_orders: OpenOrders,
+    pub(super) status_subscriptions: StatusSubscriptions,
 }
 
 impl State {
@@ -124,6 +125,7 @@ impl Shared {
             recent: RecentRequests::default(),
             has_waiting_message: false,
             open_orders: OpenOrders::default(),
+            status_subscriptions: StatusSubscriptions::default(),
         });
         Arc::new(Shared { admitted, state })
     }

@@ -135,12 +135,13 @@ impl TradingSession {
     ) -> Result<Option<Fault>, Obstacle> {
         let shared = &self.requester.shared;
         let mut state = shared.lock();
-        let Some(request) = state.connection.handle_message(message, clocks(core, received_at))
+        let Some(mut request) = state.connection.handle_message(message, clocks(core, received_at))
         else {
             drop(state);
             self.flush(core, true);
             return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
+        request.kind.adapt(&core.state.market, core.state.rules_version);
         let ids = ids_of(message);
         let obstacle = if state.recent.is_in_flight(ids) {
             state.has_waiting_message = true;
@@ -180,7 +181,8 @@ impl TradingSession {
         }
         let mut state = self.shared().lock();
         let request = state.connection.handle_message(message, clocks(core, received_at));
-        let fault = request.and_then(|request| {
+        let fault = request.and_then(|mut request| {
+            request.kind.adapt(&core.state.market, core.state.rules_version);
             let views = &view_core.views;
             let account = state.connection.account;
             let orders = connections.store.orders(account, &views.accounts, &views.market);
@@ -203,7 +205,12 @@ impl TradingSession {
             let is_due = state.has_sent_all() && state.connection.session()?.wants_reset();
             state.connection.reset(is_due.then(|| self.api.next_id(core))?)
         }) {
-            commands += 1;
+            // The exchange causes the updates of a subscription, so they must not slow the client down.
+            let is_status = matches!(
+                update.1.msg_type.as_str(),
+                msg_type::SECURITY_STATUS | msg_type::TRADING_SESSION_STATUS
+            );
+            commands += u32::from(is_response || !is_status);
             if !send_update(core, &self.requester, state.connection.id, update) {
                 state.connection.close();
                 state.connection.end_reason = Some("the log takes no commands now".into());

@@ -36,7 +36,9 @@ pub(super) fn try_send(
     let admitted = &requester.shared.admitted;
     let orders = AccountOrders { account: admitted.caller.account, accounts: &core.state.accounts };
     let (symbol, fields) = match &request.kind {
-        RequestKind::New(order) => (order.symbol, TypedFields::NewOrder(new_order(order)?)),
+        RequestKind::New(order) => {
+            (order.symbol, TypedFields::NewOrder(new_order(order)?, order.details))
+        }
         RequestKind::Cancel(ids) => (ids.symbol, TypedFields::Cancel(cancel(ids, orders)?)),
         RequestKind::Modify(change) => {
             (change.ids.symbol, modify(change, orders, &mut state.open_orders)?)

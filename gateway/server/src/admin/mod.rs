@@ -22,6 +22,7 @@ mod revert;
 mod risk;
 mod rules;
 mod standby;
+mod trading_days;
 mod venue;
 mod web_ui;
 
@@ -202,6 +203,9 @@ impl Admin<'_> {
             ("DELETE", ["instruments", symbol, "delist"]) => self.withdraw_delisting(symbol).await,
             ("PUT", ["fees"]) => self.set_fees().await,
             ("PUT", ["instruments", symbol, "status"]) => self.set_status(symbol).await,
+            ("PUT", ["instruments", symbol, "phase"]) => self.set_phase(symbol).await,
+            ("DELETE", ["instruments", symbol, "halt"]) => self.lift_halt(symbol).await,
+            ("POST", ["end-of-day"]) => self.end_day().await,
             ("GET", ["instruments", symbol, "rules"]) => self.rules(symbol),
             ("PUT", ["instruments", symbol, "rules"]) => self.set_rules(symbol).await,
             ("GET", ["instruments", symbol, "calendar"]) => self.calendar(symbol),

@@ -1,18 +1,17 @@
 //! Admin routes for an instrument's execution rules, reference price, volatility band and calendar.
 
 use gateway_core::calendar::{
-    DATE_ALLOWED, DAYS_ALLOWED, LOCAL_TIME_ALLOWED, calendar_of, days_text, enters_phase,
-    parse_date, parse_days, parse_status, parse_time, set_closures, set_zone, settable_words,
-    time_text,
+    DATE_ALLOWED, DAYS_ALLOWED, LOCAL_TIME_ALLOWED, Schedule, calendar_of, days_text, parse_date,
+    parse_days, parse_status, parse_time, set_closures, set_zone, settable_words, time_text,
 };
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
-use protocol::calendar::{Closure, SetTradingCalendar, TradingCalendar};
+use protocol::calendar::{Closure, TradingCalendar};
 use protocol::command::{Calendar, CalendarEntry, SetTradingRules, TradingRules};
 use protocol::date::day_text;
-use protocol::rules::RULES_STOCK_EXCHANGE;
-use protocol::{Envelope, Price};
+use protocol::rules::{RULES_STOCK_EXCHANGE, RULES_TRADING_DAYS};
+use protocol::{Command, Envelope, Price};
 use serde::Deserialize;
 
 use super::request::{Admin, AdminResult, decimal, find_instrument, object, rejection};
@@ -93,6 +92,9 @@ struct NewCalendar {
     holidays: Vec<String>,
     #[serde(default)]
     early_closes: Vec<NewEarlyClose>,
+    /// These two keep their values if they are omitted, because a program may not know them.
+    trading_days: Option<bool>,
+    daily_price_limit: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -111,6 +113,20 @@ struct NewEntry {
 }
 
 impl NewCalendar {
+    fn schedule(&self, current: &Schedule) -> Result<Schedule, ApiError> {
+        let calendar = self.calendar()?;
+        let has_trading_days =
+            self.trading_days.unwrap_or(current.has_trading_days && calendar.has_day_ends());
+        let price_limit = match &self.daily_price_limit {
+            Some(text) => decimal("dailyPriceLimit", text)?.try_into().unwrap_or(u32::MAX),
+            None if has_trading_days => current.price_limit,
+            None => 0,
+        };
+        let schedule = Schedule { calendar, has_trading_days, price_limit };
+        schedule.check().map_err(|why| rejection(400, why))?;
+        Ok(schedule)
+    }
+
     fn calendar(&self) -> Result<TradingCalendar, ApiError> {
         let mut calendar = TradingCalendar::weekly_in_utc(self.entries()?);
         if let Some(name) = &self.time_zone {
@@ -184,38 +200,43 @@ impl Admin<'_> {
 
     pub(super) fn calendar(&self, symbol: &str) -> AdminResult {
         let core = self.core()?;
-        let calendar = core.views.controls.calendar(find_instrument(&core.views, symbol)?.id);
-        Ok(object(|json| write_calendar(json, calendar)))
+        let instrument = find_instrument(&core.views, symbol)?;
+        Ok(object(|json| {
+            write_calendar(json, core.views.controls.calendar(instrument.id));
+            if let Some(day) = instrument.day {
+                json.flag_field("tradingDays", true);
+                json.text_field("dailyPriceLimit", &decimal_text(day.price_limit.into()));
+            }
+        }))
     }
 
     pub(super) async fn set_calendar(&self, symbol: &str) -> AdminResult {
-        let requested: NewCalendar = self.read()?;
-        let command = self.calendar_command(symbol, &requested.calendar()?)?;
+        let command = self.calendar_command(symbol, &self.read()?)?;
         self.execute(command).await?;
         self.calendar(symbol)
     }
 
-    fn calendar_command(
-        &self,
-        symbol: &str,
-        calendar: &TradingCalendar,
-    ) -> Result<protocol::Command, ApiError> {
+    fn calendar_command(&self, symbol: &str, requested: &NewCalendar) -> Result<Command, ApiError> {
         let core = self.core()?;
         let instrument = find_instrument(&core.views, symbol)?;
-        let current = core.views.controls.calendar(instrument.id);
-        let set = SetTradingCalendar {
-            envelope: Envelope::INTERNAL,
-            symbol: instrument.definition.symbol,
-            calendar: *calendar,
-            enters_phase: enters_phase(instrument.definition.status, current, calendar),
-        };
-        if core.views.controls.rules_version >= RULES_STOCK_EXCHANGE {
-            return Ok(set.into());
+        let current = Schedule::of(
+            Some(core.views.controls.calendar(instrument.id)),
+            instrument.day.as_ref(),
+        );
+        let wanted = requested.schedule(&current)?;
+        let enters_phase = wanted.enters_phase(instrument.definition.status, &current);
+        let rules = core.views.controls.rules_version;
+        let too_new = |what| rejection(409, format!("{what}: upgrade all nodes first"));
+        match wanted.command(instrument.definition.symbol, enters_phase) {
+            Command::SetTradingDays(_) if rules < RULES_TRADING_DAYS => {
+                Err(too_new("trading days need outcry 0.9"))
+            }
+            Command::SetTradingCalendar(set) if rules < RULES_STOCK_EXCHANGE => {
+                let older = set.for_older_rules().map(Command::from);
+                older.ok_or_else(|| too_new("a time zone and holidays need outcry 0.8"))
+            }
+            command => Ok(command),
         }
-        let older = set.for_older_rules().ok_or_else(|| {
-            rejection(409, "a time zone and holidays need outcry 0.8: upgrade all nodes first")
-        })?;
-        Ok(older.into())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Admin routes for the exchange as a whole: status, instruments, snapshots and bans.
 
-use gateway_core::calendar::settable_words;
+use gateway_core::calendar::{settable_words, write_trading_day};
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use protocol::command::{SetInstrumentStatus, SkipOrderIds};
@@ -86,6 +86,12 @@ impl Admin<'_> {
                     json.text_field("status", instrument.definition.status.as_str());
                     if !core.views.controls.calendar(instrument.id).used_entries().is_empty() {
                         json.flag_field("hasCalendar", true);
+                    }
+                    if instrument.is_delisted {
+                        json.flag_field("isDelisted", true);
+                    }
+                    if let Some(day) = &instrument.day {
+                        write_trading_day(json, day);
                     }
                     if let Some(path) = instrument.price_path().filter(|_| is_generating) {
                         json.decimal_field("generatedPrice", path.price(now));

@@ -39,6 +39,10 @@ pub(super) fn spot(method: Method, name: &str) -> Option<Schema> {
             Named("OrderType")
         }
         "listClientOrderId" if method == Method::CancelOrderList => Named("ExistingClientOrderId"),
+        "timeInForce" => Inline("{ enum: [GTC, IOC, FOK, DAY, GTD, OPG, CLS] }"),
+        "expireDate" => Named("Date"),
+        "shortSale" => Named("ShortSale"),
+        "customerAccount" => Inline("{ type: string, maxLength: 48 }"),
         "cancelReplaceMode" => Named("CancelReplaceMode"),
         "cancelRestrictions" => Named("CancelRestrictions"),
         "newClientOrderId"
@@ -151,8 +155,7 @@ pub(super) fn spot(method: Method, name: &str) -> Option<Schema> {
         "apiKey" | "venue" | "market" | "depth" => Named("Text"),
         "type" => Named("TickerType"),
         "startTime" | "endTime" => Named("Time"),
-        "timeInForce"
-        | "stopLimitTimeInForce"
+        "stopLimitTimeInForce"
         | "aboveTimeInForce"
         | "belowTimeInForce"
         | "workingTimeInForce"

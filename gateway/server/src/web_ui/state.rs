@@ -191,7 +191,11 @@ impl Watch {
             let calendar = core.views.controls.calendar(instrument.id);
             let is_before_opening =
                 matches!(status, InstrumentStatus::Closed | InstrumentStatus::OpeningAuction);
-            let opens = if is_before_opening { opening_text(calendar, core.now()) } else { None };
+            let opens = if is_before_opening {
+                opening_text(calendar, instrument.day, core.now())
+            } else {
+                None
+            };
             statuses.push(NotTrading {
                 symbol: instrument.definition.symbol.to_string(),
                 status,

@@ -47,7 +47,7 @@ impl TrackedOrder {
     }
 }
 
-/// An open limit order that is good till canceled, as a snapshot of the engine has it.
+/// An open limit order that may rest, as a snapshot of the engine has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RestoredOrder {
     pub order: OrderId,
@@ -200,10 +200,16 @@ impl Book {
                 order.price = it.price;
                 true
             }),
-            Event::OrderReplaced(it) => self.restart(it.order, out, |order| {
-                (order.price, order.remaining) = (it.price, less(it.quantity, order.consumed));
-                true
-            }),
+            Event::OrderReplaced(replaced) => {
+                // An order for the close can be changed while it waits outside the book.
+                let rests =
+                    self.orders.get(&replaced.order).is_some_and(|order| order.priority != 0);
+                self.restart(replaced.order, out, |order| {
+                    order.price = replaced.price;
+                    order.remaining = less(replaced.quantity, order.consumed);
+                    rests
+                });
+            }
             Event::OrderAmended(it) => self.shrink(it.order, out, |order| {
                 order.remaining = less(it.quantity, order.consumed);
             }),
@@ -242,7 +248,7 @@ impl Book {
         request: &OrderRequest,
         complete: impl FnOnce(&mut TrackedOrder) -> bool,
     ) {
-        if !request.kind.is_limit() || request.time_in_force != TimeInForce::Gtc {
+        if !request.kind.is_limit() || !request.time_in_force.may_rest() {
             return;
         }
         let mut order = TrackedOrder {
@@ -256,7 +262,9 @@ impl Book {
             shown: Quantity::ZERO,
             id: 0,
         };
-        let is_active = complete(&mut order) && !order.is_contingent;
+        let is_active = complete(&mut order)
+            && !order.is_contingent
+            && request.time_in_force != TimeInForce::AtClose;
         self.orders.insert(id, order);
         if is_active {
             self.begin(id);

@@ -11,6 +11,7 @@ use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::mirror::{MirrorPolicy, MirrorSet};
 use protocol::price_model::{PriceModel, PriceModelSet};
+use protocol::trading_day::TradingDay;
 use protocol::{
     AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId, KeyKind,
     RateLimitInterval, RateLimitKind,
@@ -65,6 +66,7 @@ pub struct VenueState {
     pub idempotency_window_s: u32,
     pub trading: BTreeMap<Symbol, TradingRules>,
     pub calendars: BTreeMap<Symbol, TradingCalendar>,
+    pub trading_days: BTreeMap<Symbol, TradingDay>,
     pub mirrors: BTreeMap<Symbol, MirrorPolicy>,
     pub price_models: BTreeMap<Symbol, PriceModel>,
     /// An empty name is every account, every instrument.
@@ -180,6 +182,14 @@ impl VenueState {
             Event::TradingCalendarSet(event) => {
                 if let Some(symbol) = self.symbols.get(&event.instrument) {
                     self.calendars.insert(*symbol, event.calendar);
+                }
+            }
+            Event::TradingDaySet(event) => {
+                if let Some(symbol) = self.symbols.get(&event.instrument) {
+                    match event.current() {
+                        Some(day) => self.trading_days.insert(*symbol, day),
+                        None => self.trading_days.remove(symbol),
+                    };
                 }
             }
             Event::CommissionAssetSet(event) => self.charges_in_quote = event.is_quote,

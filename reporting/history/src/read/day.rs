@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
-use protocol::date::{day_text, days};
+use protocol::date::{day_text, parse_day};
 use protocol::rules::DISCOUNT_ASSET;
 use protocol::text::grouped;
 use protocol::{Amount, DAY_NS};
@@ -16,6 +16,7 @@ use crate::database::Database;
 use crate::rows::FuturesDay;
 use crate::save;
 use crate::tables::*;
+use crate::trading_days::{TradeTotals, TradingDayRow};
 use crate::value::{Row, quoted};
 
 /// The most pairs of account and instrument in the text output. The JSON output has all.
@@ -27,7 +28,7 @@ pub struct DailyReport {
     day: String,
     /// The last command that is in it.
     sequence: u64,
-    /// The instruments that occur in `accounts`, by symbol.
+    /// The instruments that occur in `accounts` or have this trading date, by symbol.
     instruments: BTreeMap<String, InstrumentTotals>,
     /// Most fills first.
     accounts: Vec<Activity>,
@@ -40,11 +41,9 @@ pub struct DailyReport {
 struct InstrumentTotals {
     base: String,
     quote: String,
-    trades: u64,
-    volume: Amount,
-    turnover: Amount,
-    /// The ids of its first and its last trade.
-    trade_ids: (u64, u64),
+    totals: TradeTotals,
+    /// Set if the report follows its trading date.
+    day: Option<TradingDayRow>,
 }
 
 /// An account's activity on an instrument.
@@ -90,26 +89,28 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
         page.rejections.push((row.text("reason")?.to_owned(), row.integer("count")?));
         Some(())
     })?;
+    let trading_days = trading_days(database, day)?;
     let symbols: BTreeSet<&str> = page.accounts.iter().map(|it| it.symbol.as_str()).collect();
     database.read(&INSTRUMENTS, "", &mut |row| {
         let symbol = row.text("symbol")?;
-        if symbols.contains(symbol) {
+        let day = trading_days.get(symbol).copied();
+        if symbols.contains(symbol) || day.is_some_and(|day| day.is_current || day.ended.is_some())
+        {
             let traded = InstrumentTotals {
                 base: row.text("base_asset")?.to_owned(),
                 quote: row.text("quote_asset")?.to_owned(),
-                ..InstrumentTotals::default()
+                totals: day.unwrap_or_default().totals,
+                day,
             };
             page.instruments.insert(symbol.to_owned(), traded);
         }
         Some(())
     })?;
-    for (symbol, traded) in &mut page.instruments {
+    for (symbol, traded) in page.instruments.iter_mut().filter(|(_, traded)| traded.day.is_none()) {
         let (symbol, opened) = (quoted(symbol), day * DAY_NS);
         let only = format!("symbol = {symbol} AND interval = '1d' AND opened_ns = {opened}");
         database.read(&CANDLES, &only, &mut |row| {
-            (traded.volume, traded.turnover) = (row.amount("volume")?, row.amount("quote_volume")?);
-            traded.trades = row.integer("trades")?;
-            traded.trade_ids = (row.integer("first_trade_id")?, row.integer("last_trade_id")?);
+            traded.totals = TradeTotals::read(row)?;
             Some(())
         })?;
     }
@@ -123,20 +124,38 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
     Ok(page)
 }
 
+/// The instruments that have this trading date, by symbol.
+pub(super) fn trading_days(
+    database: &mut dyn Database,
+    day: u64,
+) -> Result<BTreeMap<String, TradingDayRow>, Error> {
+    let mut days = BTreeMap::new();
+    database.read(&TRADING_DAYS, &format!("day = '{}'", day_text(day)), &mut |row| {
+        days.insert(row.text("symbol")?.to_owned(), TradingDayRow::read(row)?);
+        Some(())
+    })?;
+    Ok(days)
+}
+
 /// Returns the last day on which anything happened, counted from 1970.
 pub(crate) fn newest(database: &mut dyn Database) -> Result<Option<u64>, Error> {
-    let mut newest = None;
-    for table in [&DAILY, &DAILY_REJECTIONS] {
-        database.read(
-            table,
-            &format!("day = (SELECT MAX(day) FROM {})", table.name),
-            &mut |row| {
-                let mut parts = row.text("day")?.split('-').map(|it| it.parse().ok());
-                newest = newest.max(days((parts.next()??, parts.next()??, parts.next()??)));
-                Some(())
-            },
-        )?;
+    let with_orders = newest_in(database, &DAILY)?;
+    let with_rejections = newest_in(database, &DAILY_REJECTIONS)?;
+    // An order that is rejected after the close counts for the next trading date, which has not opened yet.
+    if let Some(day) = with_rejections
+        && !trading_days(database, day)?.is_empty()
+    {
+        return Ok(with_orders.or(with_rejections));
     }
+    Ok(with_orders.max(with_rejections))
+}
+
+fn newest_in(database: &mut dyn Database, table: &'static Table) -> Result<Option<u64>, Error> {
+    let mut newest = None;
+    database.read(table, &format!("day = (SELECT MAX(day) FROM {})", table.name), &mut |row| {
+        newest = parse_day(row.text("day")?);
+        Some(())
+    })?;
     Ok(newest)
 }
 
@@ -148,7 +167,7 @@ fn add_other_commissions(
     traded: &InstrumentTotals,
 ) -> Result<(), Error> {
     let (account, symbol) = (quoted(&activity.account), quoted(&activity.symbol));
-    let (first, last) = traded.trade_ids;
+    let TradeTotals { first_trade: first, last_trade: last, .. } = traded.totals;
     let only = format!(
         "account = {account} AND symbol = {symbol} AND trade_id BETWEEN {first} AND {last} \
          AND (commission_asset = '{DISCOUNT_ASSET}' OR side = 'BUY' AND commission_asset = {})",
@@ -232,6 +251,11 @@ impl DailyReport {
         contracts.map(|it| self.assets(&it.symbol).1).collect()
     }
 
+    /// Whether the day has ended for all instruments that have this trading date. `None` if there are none.
+    fn is_over(&self) -> Option<bool> {
+        self.instruments.values().filter_map(|traded| Some(!traded.day?.is_current)).min()
+    }
+
     /// All commissions, by asset.
     fn fees(&self) -> BTreeMap<&str, Amount> {
         let mut fees: BTreeMap<&str, Amount> = BTreeMap::new();
@@ -249,15 +273,30 @@ impl DailyReport {
 
     /// Writes the report as text, 80 columns wide.
     pub fn write(&self, out: &mut dyn Write) -> io::Result<()> {
-        writeln!(out, "{} UTC, as far as command {}", self.day, grouped(self.sequence))?;
+        let kind = match self.is_over() {
+            None => " UTC",
+            Some(true) => ", trading day ended",
+            Some(false) => ", trading day not ended yet",
+        };
+        writeln!(out, "{}{kind}, as far as command {}", self.day, grouped(self.sequence))?;
         if self.accounts.is_empty() && self.rejections.is_empty() {
             return writeln!(out, "\nNothing happened.");
         }
-        for (symbol, traded) in &self.instruments {
-            let InstrumentTotals { base, quote, trades, volume, turnover, .. } = traded;
+        let active = BTreeSet::from_iter(self.accounts.iter().map(|activity| &activity.symbol));
+        for (symbol, traded) in
+            self.instruments.iter().filter(|(symbol, _)| active.contains(symbol))
+        {
+            let InstrumentTotals { base, quote, totals, day } = traded;
+            let TradeTotals { trades, volume, turnover, .. } = totals;
             writeln!(out, "\n{}\n  trades  {}", OneLine(symbol), grouped(*trades))?;
             writeln!(out, "  volume  {}", money(*volume, base))?;
             writeln!(out, "          {}", money(*turnover, quote))?;
+            let TradingDayRow { open, close, .. } = day.unwrap_or_default();
+            for (name, price) in [("open ", open), ("close", close)] {
+                if let Some(price) = price {
+                    writeln!(out, "  {name}   {}", money(Amount(price.0.into()), quote))?;
+                }
+            }
         }
         let fees: Vec<String> = self.fees().iter().map(|(asset, fee)| money(*fee, asset)).collect();
         if !fees.is_empty() {
@@ -354,15 +393,21 @@ impl DailyReport {
             }
             json
         });
-        let instruments = self.instruments.iter().map(|(symbol, it)| {
-            json!({
+        let instruments = self.instruments.iter().map(|(symbol, traded)| {
+            let mut json = json!({
                 "symbol": symbol,
-                "baseAsset": it.base,
-                "quoteAsset": it.quote,
-                "trades": it.trades,
-                "volume": it.volume.to_string(),
-                "quoteVolume": it.turnover.to_string(),
-            })
+                "baseAsset": traded.base,
+                "quoteAsset": traded.quote,
+                "trades": traded.totals.trades,
+                "volume": traded.totals.volume.to_string(),
+                "quoteVolume": traded.totals.turnover.to_string(),
+            });
+            if let Some(day) = traded.day {
+                json["openPrice"] = day.open.map(|price| price.to_string()).into();
+                json["closePrice"] = day.close.map(|price| price.to_string()).into();
+                json["hasEnded"] = day.ended.is_some().into();
+            }
+            json
         });
         let rejections = self.rejections.iter();
         let rejections =

@@ -1,8 +1,9 @@
 //! An account's profit and loss on one day. It replays the day's trades, fills and transfers through a
-//! [`Tracker`], from the balances and prices at midnight. For a futures wallet it replays the changes of the
+//! [`Tracker`], from the balances and prices at its start. For a futures wallet it replays the changes of the
 //! positions, and the mark prices.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 
 use pnl::{Fill, MIRROR_ACCOUNT, RejectedOrders, Summary, Tracker};
 use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
@@ -61,6 +62,7 @@ type WalletSteps = Vec<(Stamp, u64, WalletStep)>;
 struct Day<'a> {
     database: &'a mut dyn Database,
     start: u64,
+    end: u64,
     /// The conditions for the account's rows, and for those of the day among them.
     of_account: String,
     of_day: String,
@@ -75,10 +77,11 @@ pub(crate) fn read(
     account: &str,
     quote: &str,
 ) -> Result<Summary, Error> {
-    let (start, of_account) = (day * DAY_NS, format!("account = {}", quoted(account)));
-    let of_day = format!("{of_account} AND time_ns >= {start} AND time_ns < {}", start + DAY_NS);
+    let of_account = format!("account = {}", quoted(account));
+    let Range { start, end } = span(database, day, &of_account)?;
+    let of_day = format!("{of_account} AND time_ns >= {start} AND time_ns < {end}");
     let (assets, tracker) = (BTreeMap::new(), Tracker::new(quote, None));
-    let mut day = Day { database, start, of_account, of_day, assets, tracker };
+    let mut day = Day { database, start, end, of_account, of_day, assets, tracker };
     day.tracker.advance(Stamp(start));
     let mut symbols = day.define_symbols()?;
     let is_wallet = day.define_contracts(&symbols, quote)?;
@@ -98,6 +101,25 @@ pub(crate) fn read(
     }
     let rejections = day.rejections(is_wallet)?;
     day.tracker.summary(account, rejections).map_err(Error::Performance)
+}
+
+/// The time from which the day's report has the account's activity: the trading day of its symbols, or else the UTC day.
+fn span(database: &mut dyn Database, day: u64, of_account: &str) -> Result<Range<u64>, Error> {
+    let trading_days = super::day::trading_days(database, day)?;
+    let in_utc = day * DAY_NS..(day + 1) * DAY_NS;
+    let mut spans = Vec::new();
+    let only = format!("day = '{}' AND {of_account}", protocol::date::day_text(day));
+    database.read(&DAILY, &only, &mut |row| {
+        spans.push(match trading_days.get(row.text("symbol")?) {
+            Some(day) if day.is_current => day.began.0..i64::MAX.cast_unsigned(),
+            Some(day) => day.began.0..day.ended.map_or(in_utc.end, |ended| ended.0 + 1),
+            None => in_utc.clone(),
+        });
+        Some(())
+    })?;
+    let whole =
+        spans.into_iter().reduce(|all, next| all.start.min(next.start)..all.end.max(next.end));
+    Ok(whole.unwrap_or(in_utc))
 }
 
 /// The symbols that may give a price to one of these assets, directly or by way of another asset.
@@ -158,7 +180,7 @@ impl Day<'_> {
         Ok(contracts.iter().any(|it| self.assets.get(quote) == Some(&it.quote)))
     }
 
-    /// Sets a contract's mark price and the account's positions at midnight.
+    /// Sets a contract's mark price and the account's positions at the start of the day.
     fn open_positions(&mut self, contract: &Symbol) -> Result<(), Error> {
         let (symbol, start) = (quoted(&contract.name), self.start);
         let only =
@@ -195,7 +217,7 @@ impl Day<'_> {
     /// Adds a contract's steps of the day.
     fn wallet_steps(&mut self, contract: &Symbol, steps: &mut WalletSteps) -> Result<(), Error> {
         let (id, symbol, start) = (contract.id, quoted(&contract.name), self.start);
-        let end = start + DAY_NS;
+        let end = self.end;
         let only = format!("symbol = {symbol} AND opened_ns >= {start} AND opened_ns < {end}");
         let mut marks = self.rows(&MARK_PRICES, &only, mark_price)?;
         let changes = self.rows(&MARK_CHANGES, &only.replace("opened_ns", "time_ns"), |row| {
@@ -323,7 +345,7 @@ impl Day<'_> {
         rows.map(VecDeque::from)
     }
 
-    /// Books the balances at midnight. Returns all assets that the account has ever had.
+    /// Books the balances at the start of the day. Returns all assets that the account has ever had.
     fn open_balances(&mut self) -> Result<BTreeSet<AssetId>, Error> {
         let of_account = self.of_account.clone();
         let names =
@@ -350,28 +372,30 @@ impl Day<'_> {
 
     /// Sets the last prices before the day, and finds the day's trades.
     fn open_prices(&mut self, symbols: Vec<Symbol>) -> Result<Vec<Trades>, Error> {
+        let Day { start, end, .. } = *self;
+        // A trading day begins and ends within the daily candles, which are in UTC.
+        let midnight = start - start % DAY_NS;
         let mut all = Vec::new();
         for symbol in symbols {
-            let only = format!(
-                "symbol = {} AND interval = '1d' AND opened_ns <= {} ORDER BY opened_ns DESC LIMIT 2",
-                quoted(&symbol.name),
-                self.start
-            );
-            let candles = self.rows(&CANDLES, &only, |row| {
-                let opened = row.integer("opened")?;
-                let close = Price(row.integer("close")?);
-                Some((
-                    opened,
-                    close,
-                    row.integer("first_trade_id")?..row.integer("last_trade_id")? + 1,
-                ))
-            })?;
-            if let Some((_, close, _)) = candles.iter().find(|it| it.0 < self.start) {
-                self.tracker.set_price(symbol.id, *close);
+            let daily = format!("symbol = {} AND interval = '1d'", quoted(&symbol.name));
+            let before =
+                format!("{daily} AND opened_ns < {midnight} ORDER BY opened_ns DESC LIMIT 1");
+            for close in self.rows(&CANDLES, &before, |row| row.integer("close"))? {
+                self.tracker.set_price(symbol.id, Price(close));
             }
-            if let Some((.., unread_ids)) = candles.into_iter().find(|it| it.0 == self.start) {
+            let during = format!(
+                "{daily} AND opened_ns >= {midnight} AND opened_ns < {end} ORDER BY opened_ns"
+            );
+            let ids: Vec<Range<u64>> = self.rows(&CANDLES, &during, |row| {
+                Some(row.integer("first_trade_id")?..row.integer("last_trade_id")? + 1)
+            })?;
+            if let Some((first, last)) = ids.first().zip(ids.last()) {
+                let unread_ids = first.start..last.end;
                 all.push(Trades { symbol, read: VecDeque::new(), unread_ids });
             }
+        }
+        while let Some((id, trade)) = self.next_trade(&mut all, start)? {
+            self.tracker.set_price(id, trade.price);
         }
         Ok(all)
     }
@@ -401,7 +425,7 @@ impl Day<'_> {
         let mirrors = self.mirrors(&trades)?;
         let mut arrivals: BTreeMap<OrderId, Option<Price>> = BTreeMap::new();
         loop {
-            let next = self.next_trade(&mut trades)?;
+            let next = self.next_trade(&mut trades, self.end)?;
             let sequence = next.as_ref().map_or(u64::MAX, |it| it.1.sequence);
             while let Some(transfer) = transfers.pop_front_if(|it| it.sequence <= sequence) {
                 self.tracker.advance(transfer.time);
@@ -424,8 +448,12 @@ impl Day<'_> {
         }
     }
 
-    /// Returns the oldest trade of all symbols.
-    fn next_trade(&mut self, all: &mut [Trades]) -> Result<Option<(InstrumentId, Trade)>, Error> {
+    /// Returns the oldest trade of all symbols, if its time is before `until`.
+    fn next_trade(
+        &mut self,
+        all: &mut [Trades],
+        until: u64,
+    ) -> Result<Option<(InstrumentId, Trade)>, Error> {
         for trades in all.iter_mut() {
             while trades.read.is_empty() && !trades.unread_ids.is_empty() {
                 let (symbol, first) = (quoted(&trades.symbol.name), trades.unread_ids.start);
@@ -440,7 +468,9 @@ impl Day<'_> {
             .iter_mut()
             .filter_map(|it| Some((it.read.front()?.sequence, it)))
             .min_by_key(|it| it.0);
-        Ok(oldest.and_then(|(_, it)| Some((it.symbol.id, it.read.pop_front()?))))
+        Ok(oldest.and_then(|(_, it)| {
+            Some((it.symbol.id, it.read.pop_front_if(|trade| trade.time.0 < until)?))
+        }))
     }
 
     /// The orders that the engine has rejected. Those that a gateway rejects never reach the database.
@@ -450,7 +480,8 @@ impl Day<'_> {
                 "command IN ('NewContractOrder', 'NewAlgoOrder', 'ContractOrderWithOptions', 'AlgoOrderWithOptions')"
             }
             false => {
-                "command IN ('NewOrder', 'NewOrderWithTerms', 'NewOrderList', 'CancelReplace')"
+                "command IN ('NewOrder', 'NewOrderWithTerms', 'NewOrderList', 'CancelReplace', \
+                 'NewOrderWithDetails', 'CancelReplaceWithDetails')"
             }
         };
         let (only, mut counts) =

@@ -97,7 +97,12 @@ impl Column {
 
     /// A column that version 2 has added for contracts. It is NULL in the rows of spot.
     pub(super) const fn of_contracts(self) -> Column {
-        Column { since: 2, ..self.nullable() }
+        self.added_in(2)
+    }
+
+    /// It is NULL in the rows from before that version.
+    pub(super) const fn added_in(self, version: u32) -> Column {
+        Column { since: version, ..self.nullable() }
     }
 }
 

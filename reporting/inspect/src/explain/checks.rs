@@ -69,6 +69,7 @@ struct Case<'a> {
     facts: &'a VenueFacts,
     /// The command came from a standard FIX session.
     is_of_fix_session: bool,
+    has_daily_limit: bool,
 }
 
 impl Case<'_> {
@@ -141,7 +142,8 @@ impl Case<'_> {
         let buys = |it: &RequestedOrder| {
             it.request.kind == OrderKind::Market && it.request.side == Side::Buy
         };
-        self.is_collecting() && self.any(buys)
+        let is_for_close = self.any(|order| order.request.time_in_force == TimeInForce::AtClose);
+        (self.is_collecting() || is_for_close) && self.any(buys)
     }
 
     fn risk(&self, counts: impl Fn(&protocol::command::RiskLimits) -> bool) -> bool {
@@ -207,6 +209,9 @@ const REQUEST: &[Check] = &[
     always("quantity", &[InvalidQuantity]),
     only("stop price", &[InvalidStopPrice], |it| it.has_contingent()),
     always("client order id", &[InvalidClientOrderId]),
+    only("time in force", &[NoTradingDays, InvalidExpireDate], |case| {
+        case.any(|order| order.request.time_in_force.needs_trading_days())
+    }),
     always("combination of fields", &[UnsupportedCombination]),
     only("iceberg part", &[IcebergExceedsQuantity], |it| it.has_iceberg()),
     only("peg", &[PegNotForKind, PegNotForCombination], |it| it.has_peg()),
@@ -216,10 +221,16 @@ const REQUEST: &[Check] = &[
     only("iceberg allowed", &[IcebergNotAllowed], |it| it.has_iceberg()),
     only("trailing stop allowed", &[TrailingStopNotAllowed], |it| it.has_trailing()),
     only("pegged order allowed", &[PeggedNotAllowed], |it| it.has_peg()),
-    always("status of the instrument", &[MarketClosed]),
+    always(
+        "status of the instrument",
+        &[MarketClosed, NotInAuction, NoOpeningAuction, NoClosingAuction],
+    ),
     only("peg price", &[NoPegPrice], |it| it.has_peg()),
     only("PRICE_FILTER", &[PriceFilter], |it| {
         it.has(filter::PRICE) && (it.has_limit() || it.has_contingent())
+    }),
+    only("daily price limit", &[DailyPriceLimit], |context| {
+        context.has_limit() && context.has_daily_limit
     }),
     only("TRAILING_DELTA", &[TrailingDelta], |it| {
         it.has(filter::TRAILING_DELTA) && it.has_trailing()
@@ -425,6 +436,9 @@ pub(super) fn checks(
             _ => None,
         },
         definition: instrument.and_then(|id| facts.definition(id)),
+        has_daily_limit: instrument
+            .and_then(|id| facts.instrument(id)?.day)
+            .is_some_and(|day| !day.highest_price.is_zero()),
         facts,
     };
     let mut passed = Vec::new();

@@ -80,6 +80,7 @@ impl VenueFacts {
             | Event::InstrumentDefined(_)
             | Event::InstrumentStatusSet(_)
             | Event::TradingRulesSet(_)
+            | Event::TradingDaySet(_)
             | Event::IndicativeChanged(_)
             | Event::SourceTraded(_)
             | Event::Trade(_) => self.market.apply(event, stamp),

@@ -216,7 +216,7 @@ impl Search {
 
     /// The locked balances of the account for which a command requests orders.
     fn locked_before(&self, command: &Command) -> Option<LockedFunds> {
-        let (account, instrument) = match command {
+        let (account, instrument) = match command.plain().as_ref().unwrap_or(command) {
             Command::NewOrder(it) => (it.request.account, it.request.instrument),
             Command::NewOrderWithTerms(it) => (it.request.account, it.request.instrument),
             Command::CancelReplace(it) => (it.request.account, it.request.instrument),

@@ -286,7 +286,8 @@ impl AuditTrail {
 
     fn on_triggered(&mut self, at: CommandPosition) {
         self.phase = OrderPhase::Working;
-        let mut words = "triggered".to_owned();
+        let is_stop = self.request.kind.is_contingent();
+        let mut words = if is_stop { "triggered" } else { "joined the closing auction" }.to_owned();
         let (mut trade, mut price) = (Value::Null, Value::Null);
         if let Some((by, reached)) = self.triggered_by {
             words += &format!(" by trade {by} at {}", short(reached));
@@ -440,7 +441,7 @@ impl AuditTrail {
 
 /// The open order that a command refers to: its account, and its id or client order id.
 fn named(command: &Command) -> Option<(AccountId, OrderId, command::ClientOrderId)> {
-    match command {
+    match command.plain().as_ref().unwrap_or(command) {
         Command::CancelOrder(it) => Some((it.account, it.order, Text::EMPTY)),
         Command::CancelNamedOrder(it) => Some((it.account, it.order, it.client_order_id)),
         Command::AmendOrder(it) => Some((it.account, it.order, it.client_order_id)),

@@ -158,6 +158,9 @@ fn write_end(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
     let state = match trail.phase {
         OrderPhase::Rejected | OrderPhase::Tested => return Ok(()),
         OrderPhase::Pending => "pending: its list has not released it yet".to_owned(),
+        OrderPhase::Waiting if !trail.request.kind.is_contingent() => {
+            "open: waits for the closing auction".to_owned()
+        }
         OrderPhase::Waiting | OrderPhase::Algo(AlgoStatus::New) => {
             "open: waits for its trigger".to_owned()
         }

@@ -105,6 +105,7 @@ impl AuditTrail {
             self.traded.observe(price, quantity, self.price, self.request.side);
         }
         if self.phase == OrderPhase::Waiting
+            && self.request.kind.is_contingent()
             && self.triggered_by.is_none()
             && self.is_triggered_by(price)
         {

@@ -138,10 +138,9 @@ impl AuditTrail {
         terms: &OrderTerms,
         facts: &VenueFacts,
     ) -> AuditTrail {
-        let phase = match request.kind.is_contingent() {
-            true => OrderPhase::Waiting,
-            false => OrderPhase::Working,
-        };
+        let waits =
+            request.kind.is_contingent() || request.time_in_force == protocol::TimeInForce::AtClose;
+        let phase = if waits { OrderPhase::Waiting } else { OrderPhase::Working };
         AuditTrail {
             order,
             entry,

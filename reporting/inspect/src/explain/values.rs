@@ -49,6 +49,15 @@ impl RejectionContext<'_> {
             RejectReason::InvalidPrice => vec![("price", short(it.price))],
             RejectReason::InvalidQuantity => vec![("quantity", short(it.quantity))],
             RejectReason::InvalidStopPrice => vec![("stop price", short(it.stop_price))],
+            RejectReason::DailyPriceLimit => {
+                let mut values = vec![("price", short(it.price))];
+                if let Some(day) = self.facts.instrument(it.instrument).and_then(|found| found.day)
+                {
+                    values.push(("min", short(day.lowest_price)));
+                    values.push(("max", short(day.highest_price)));
+                }
+                values
+            }
             RejectReason::MarketClosed => {
                 let status = self.facts.definition(it.instrument).map(|it| it.status);
                 status.into_iter().map(|status| ("status", status.to_string())).collect()

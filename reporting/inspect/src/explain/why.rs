@@ -23,6 +23,9 @@ pub(super) fn why(trail: &AuditTrail, facts: &VenueFacts) -> Vec<String> {
             }
         }
         OrderPhase::Pending => reasons.push(pending(trail)),
+        OrderPhase::Waiting if trail.request.time_in_force == TimeInForce::AtClose => {
+            reasons.push("it can trade only in the closing auction".to_owned());
+        }
         OrderPhase::Waiting => waiting(trail, &mut reasons),
         OrderPhase::Working => reasons.push(working(trail)),
         OrderPhase::Resting => resting(trail, &mut reasons),
@@ -119,9 +122,16 @@ fn closed(trail: &AuditTrail, reason: CloseReason, facts: &VenueFacts) -> String
             "it may only reduce the position, and no part of that was left for it".to_owned()
         }
         CloseReason::Liquidation => "a position of its account was liquidated".to_owned(),
+        CloseReason::EndOfDay | CloseReason::EndOfAuction => reason.to_string(),
+        CloseReason::GoodTillDate if trail.request.time_in_force == TimeInForce::Gtd => {
+            "its last trading date ended".to_owned()
+        }
         CloseReason::GoodTillDate => "its goodTillDate had come".to_owned(),
         CloseReason::Deleveraging => "its account was auto-deleveraged".to_owned(),
         CloseReason::Countdown => "its owner did not renew the countdown in time".to_owned(),
+        CloseReason::PriceRange if trail.was_waiting() => {
+            "its price is beyond the daily price limit".to_owned()
+        }
         CloseReason::PriceRange => {
             format!("the next price is outside of the price range: {}", against_limit(trail))
         }
@@ -183,7 +193,7 @@ fn waiting(trail: &AuditTrail, reasons: &mut Vec<String>) {
 
 /// Describes the market while the order rested.
 fn resting(trail: &AuditTrail, reasons: &mut Vec<String>) {
-    if trail.request.time_in_force != TimeInForce::Gtc {
+    if !trail.request.time_in_force.may_rest() {
         return;
     }
     reasons.push(against_limit(trail));

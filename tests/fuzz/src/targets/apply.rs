@@ -609,7 +609,25 @@ impl Exchange {
                 let symbol = symbol(choices);
                 let calendar = trading_calendar(choices);
                 let enters_phase = choices.byte() < 128;
-                calendar::SetTradingCalendar { envelope, symbol, calendar, enters_phase }.into()
+                let plain =
+                    calendar::SetTradingCalendar { envelope, symbol, calendar, enters_phase };
+                let date = calendar.local_date(self.engine.now());
+                match choices.byte() {
+                    ..96 => plain.into(),
+                    96..208 => trading_day::SetTradingDays {
+                        plain,
+                        price_limit: u32::from(choices.byte()) << 19,
+                    }
+                    .into(),
+                    208..224 => trading_day::EndTradingDay { envelope, symbol, date }.into(),
+                    224..240 => trading_day::LiftHalt { envelope, symbol }.into(),
+                    _ => trading_day::SetPhase {
+                        envelope,
+                        symbol,
+                        phase: choices.pick(InstrumentStatus::ALL),
+                    }
+                    .into(),
+                }
             }
             233 => SetCommissionAsset { envelope, is_quote: choices.byte() < 160 }.into(),
             234 => {

@@ -7,12 +7,16 @@ use protocol::instrument::{filter, flag};
 impl Model {
     /// rest-api.md, cancelReplace: "Filters and Order Count are evaluated before the processing of
     /// the cancellation and order placement occurs."
-    pub(super) fn cancel_replace(&mut self, command: &CancelReplace) -> CheckResult {
+    pub(super) fn cancel_replace(
+        &mut self,
+        command: &CancelReplace,
+        details: Option<OrderDetails>,
+    ) -> CheckResult {
         let OrderRequest { account, instrument, .. } = command.request;
         self.check_owner(instrument, account)?;
         let reason = RejectReason::CancelReplaceNotSupported;
         self.check_flag(instrument, flag::CANCEL_REPLACE, reason)?;
-        let mut order = self.arriving(command.request, command.terms);
+        let mut order = Order { details, ..self.arriving(command.request, command.terms) };
         self.check_rules(&mut order)?;
         let named = OrderKey {
             account,
@@ -82,6 +86,10 @@ impl Model {
             price_before,
         });
         self.update_hold_and_emit(id);
+        if before.location == OrderLocation::AwaitingClose {
+            self.order_mut(id).location = before.location;
+            return;
+        }
         self.emit_level(instrument, before.request.side, price_before);
         // It is matched regardless of its kind, because it was already triggered.
         self.work(id);
@@ -115,6 +123,7 @@ impl Model {
         (replaced.executed, replaced.prevented) = (0, 0);
         replaced.terms = OrderTerms::NONE;
         self.check_price_grid(order.request.instrument, price)?;
+        self.check_daily_limit(order.request.instrument, &[price])?;
         self.check_lots(&replaced)?;
         self.check_iceberg_parts(order, quantity)?;
         let with_parts = Order { terms: order.terms, ..replaced.clone() };

@@ -27,10 +27,11 @@ impl Model {
     }
 
     /// Returns the result if the auction ended now, by trying every price.
-    fn indication(&self, instrument: InstrumentId) -> Indication {
+    pub(super) fn indication(&self, instrument: InstrumentId) -> Indication {
         let last = self.last_price(instrument);
         let of_book = self.levels(instrument).into_keys().map(|(_, price)| price);
-        let prices: BTreeSet<Price> = of_book.chain(last).collect();
+        let prices: BTreeSet<Price> =
+            of_book.chain(last).map(|price| self.within_daily_limit(instrument, price)).collect();
         let demand = |price| self.wanted_at(instrument, Side::Buy, price);
         let supply = |price| self.wanted_at(instrument, Side::Sell, price);
         let mut best: Vec<(Price, i128, i128)> =
@@ -155,6 +156,7 @@ impl Model {
         }
         if quantity > 0 {
             self.note_trade(id, price);
+            self.note_open(id, price);
         }
         for id in icebergs {
             if let Some(order) = self.orders.get_mut(&id) {

@@ -2,7 +2,9 @@
 
 use super::limits::check_calendar;
 use super::*;
-use protocol::calendar::{Closure, SetTradingCalendar, TradingCalendarSet, UtcOffset};
+use protocol::calendar::{
+    Closure, ScheduledDay, SetTradingCalendar, TradingCalendarSet, UtcOffset,
+};
 
 const DAY_S: i128 = 86_400;
 /// A week, and a day for the offset.
@@ -13,6 +15,7 @@ impl Model {
         let calendar = TradingCalendar { entries: command.entries, ..TradingCalendar::NONE };
         let instrument = self.replace_calendar(&command.symbol, &calendar)?;
         self.emit(CalendarSet { instrument, entries: command.entries });
+        self.remove_days(instrument);
         Ok(())
     }
 
@@ -22,8 +25,14 @@ impl Model {
         }
         let id = self.replace_calendar(&command.symbol, &command.calendar)?;
         self.emit(TradingCalendarSet { instrument: id, calendar: command.calendar });
+        self.remove_days(id);
+        self.start_calendar(id, command);
+        Ok(())
+    }
+
+    pub(super) fn start_calendar(&mut self, id: InstrumentId, command: &SetTradingCalendar) {
         self.last_tick.get_or_insert(self.now);
-        let Some(due) = self.status_by_calendar(id, i128::MIN) else { return Ok(()) };
+        let Some(due) = self.status_by_calendar(id, i128::MIN) else { return };
         let Instrument { definition, is_delisted, .. } = self.instrument(id);
         let is_in_phase = definition.status == due
             || due == InstrumentStatus::Trading
@@ -31,11 +40,10 @@ impl Model {
         if command.enters_phase && !is_delisted && !is_in_phase {
             self.change_phase(id, due);
         }
-        Ok(())
     }
 
-    fn replace_calendar(
-        &mut self,
+    pub(super) fn check_new_calendar(
+        &self,
         symbol: &instrument::Symbol,
         calendar: &TradingCalendar,
     ) -> Result<InstrumentId, RejectReason> {
@@ -45,8 +53,16 @@ impl Model {
         if !has_valid_zone_and_closures(calendar) {
             return Err(RejectReason::InvalidDefinition);
         }
-        let instrument = &mut self.instruments[at];
-        if instrument.calendar == *calendar {
+        Ok(self.instruments[at].id)
+    }
+
+    fn replace_calendar(
+        &mut self,
+        symbol: &instrument::Symbol,
+        calendar: &TradingCalendar,
+    ) -> Result<InstrumentId, RejectReason> {
+        let instrument = self.instrument_mut(self.check_new_calendar(symbol, calendar)?);
+        if instrument.calendar == *calendar && instrument.day.is_none() {
             return Err(RejectReason::NoChange);
         }
         instrument.calendar = *calendar;
@@ -59,22 +75,55 @@ impl Model {
         id: InstrumentId,
         last: i128,
     ) -> Option<InstrumentStatus> {
-        let calendar = &self.instrument(id).calendar;
-        if calendar.entries[0] == CalendarEntry::NONE {
-            return None;
-        }
-        let today = i128::from(self.now / DAY_NS);
-        let mut latest = None;
-        for day in today - DAYS_BACK..=today + 1 {
-            for (second, status) in changes_on(calendar, day) {
-                let moment = in_utc(calendar, day * DAY_S + second) * i128::from(SECOND_NS);
-                if last < moment && moment <= self.now.into() {
-                    latest = Some(status);
-                }
+        status_between(&self.instrument(id).calendar, last, self.now)
+    }
+}
+
+pub(super) fn status_between(
+    calendar: &TradingCalendar,
+    last: i128,
+    now: u64,
+) -> Option<InstrumentStatus> {
+    if calendar.entries[0] == CalendarEntry::NONE {
+        return None;
+    }
+    let today = i128::from(now / DAY_NS);
+    let mut latest = None;
+    for day in today - DAYS_BACK..=today + 1 {
+        for (second, status) in changes_on(calendar, day) {
+            let moment = in_utc(calendar, day * DAY_S + second) * i128::from(SECOND_NS);
+            if last < moment && moment <= now.into() {
+                latest = Some(status);
             }
         }
-        latest
     }
+    latest
+}
+
+/// The times of a date, if it is a trading date. (§38)
+pub(super) fn times_of(calendar: &TradingCalendar, date: u32) -> Option<ScheduledDay> {
+    if date == 0 || calendar.closures.contains(&Closure { day: date as u16, second: 0 }) {
+        return None;
+    }
+    let day = i128::from(date);
+    let earlier = (day - 7..day).flat_map(|day| changes_on(calendar, day));
+    let mut current = earlier.last().map(|(_, status)| status);
+    let mut final_auction = Stamp(0);
+    let mut times = None;
+    // The map keeps the last of several changes at one second.
+    for (second, status) in BTreeMap::from_iter(changes_on(calendar, day)) {
+        let at = Stamp(in_utc(calendar, day * DAY_S + second) as u64 * SECOND_NS);
+        match status {
+            _ if current == Some(status) => {}
+            InstrumentStatus::ClosingAuction => final_auction = at,
+            InstrumentStatus::Closed => {
+                times = Some(ScheduledDay { date, final_auction, ends: at })
+            }
+            _ => {}
+        }
+        current = Some(status);
+    }
+    times
 }
 
 /// The seconds of a local date at which the status changes, in their order.

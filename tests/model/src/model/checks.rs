@@ -40,7 +40,8 @@ impl Model {
     /// Checks 2 to 5, the last of which gives a pegged order its price.
     pub(super) fn check_shape(&self, order: &mut Order) -> CheckResult {
         check_numbers(order)?;
-        check_combination(order)?;
+        self.check_time_in_force(order)?;
+        check_combination(order, self.instrument(order.request.instrument).day.is_some())?;
         check_peg(order)?;
         self.check_allowed(order)?;
         self.check_status(order)?;
@@ -76,6 +77,9 @@ impl Model {
     fn check_status(&self, order: &Order) -> CheckResult {
         let OrderRequest { instrument, kind, time_in_force, quantity_unit, .. } = order.request;
         let status = self.instrument(instrument).definition.status;
+        if let Some(day) = self.instrument(instrument).day {
+            return self.check_status_of_day(order, day);
+        }
         let is_plain = order.terms == OrderTerms::NONE && order.list == OrderListId::NONE;
         let is_taken_by_auctions = match kind {
             OrderKind::Limit => time_in_force == TimeInForce::Gtc,
@@ -103,7 +107,8 @@ impl Model {
     pub(super) fn find_upper(&self, order: &mut Order) -> CheckResult {
         let OrderRequest { instrument, side, kind, .. } = order.request;
         let Instrument { definition, trading_rules, .. } = self.instrument(instrument);
-        if kind != OrderKind::Market || !definition.status.is_auction() {
+        let is_for_close = order.request.time_in_force == TimeInForce::AtClose;
+        if kind != OrderKind::Market || !(definition.status.is_auction() || is_for_close) {
             return Ok(());
         }
         order.location = OrderLocation::Collected;
@@ -127,6 +132,10 @@ impl Model {
         }
         add(self.reference_price(instrument), trading_rules.bid_limit_up);
         add(self.middle(instrument), SCALE + trading_rules.volatility_band);
+        if let Some(day) = self.day_with_limit(instrument) {
+            uppers.retain(|_| !is_for_close);
+            uppers.push(day.highest_price);
+        }
         order.upper = uppers.into_iter().min().ok_or(RejectReason::NoUpperPrice)?;
         Ok(())
     }
@@ -259,18 +268,19 @@ fn check_numbers(order: &Order) -> CheckResult {
 }
 
 /// Check 3, all but the peg.
-fn check_combination(order: &Order) -> CheckResult {
+fn check_combination(order: &Order, has_days: bool) -> CheckResult {
     let Order { request, terms, .. } = order;
     let OrderRequest { kind, time_in_force, quantity_unit, price, stop_price, .. } = *request;
-    let is_gtc = time_in_force == TimeInForce::Gtc;
+    let is_immediate = matches!(time_in_force, TimeInForce::Ioc | TimeInForce::Fok);
     let has_time_in_force =
-        matches!(kind, OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit);
+        matches!(kind, OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit)
+            || (has_days && kind == OrderKind::Market && time_in_force == TimeInForce::Ioc);
     let has_level = terms.peg_level != 0;
     if (quantity_unit == QuantityUnit::Quote && kind != OrderKind::Market)
         || (!price.is_zero() && !kind.is_limit())
         || (!stop_price.is_zero() && !kind.is_contingent())
-        || (!is_gtc && !has_time_in_force)
-        || (order.is_iceberg() && (!kind.is_limit() || !is_gtc))
+        || (is_immediate && !has_time_in_force)
+        || (order.is_iceberg() && (!kind.is_limit() || is_immediate))
         || (order.is_trailing() && !kind.is_contingent())
         || (has_level && terms.peg == PegPrice::None)
         || terms.peg_level > PEG_LEVEL_MAX
@@ -292,7 +302,7 @@ fn check_peg(order: &Order) -> CheckResult {
         PegPrice::Market if kind == OrderKind::LimitMaker => {
             Err(RejectReason::PegNotForCombination)
         }
-        PegPrice::Primary if kind == OrderKind::Limit && time_in_force != TimeInForce::Gtc => {
+        PegPrice::Primary if kind == OrderKind::Limit && !time_in_force.may_rest() => {
             Err(RejectReason::PegNotForCombination)
         }
         _ => Ok(()),

@@ -47,6 +47,7 @@ impl Model {
         if !order.request.stop_price.is_zero() {
             self.check_price_grid(order.request.instrument, order.request.stop_price)?;
         }
+        self.check_daily_limit(order.request.instrument, &order.prices())?;
         self.check_trailing_delta(order)?;
         self.check_percent(order, &order.prices())
     }
@@ -108,6 +109,7 @@ impl Model {
     pub(super) fn check_by_pegged_price(&self, order: &Order) -> CheckResult {
         let prices = [order.pegged_price];
         self.check_price_grid(order.request.instrument, order.pegged_price)?;
+        self.check_daily_limit(order.request.instrument, &[order.pegged_price])?;
         self.check_percent(order, &prices)?;
         self.check_value(order, &prices)?;
         self.check_limit_notional(order, &prices)
@@ -116,6 +118,7 @@ impl Model {
     /// Checks 6 and 7 by the price of a peg, for an order that has no quantity yet.
     pub(super) fn check_pegged_price_alone(&self, order: &Order) -> CheckResult {
         self.check_price_grid(order.request.instrument, order.pegged_price)?;
+        self.check_daily_limit(order.request.instrument, &[order.pegged_price])?;
         self.check_percent(order, &[order.pegged_price])
     }
 

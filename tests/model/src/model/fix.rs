@@ -117,7 +117,9 @@ impl Model {
         } else {
             let reason = RejectReason::CancelReplaceNotSupported;
             self.check_flag(instrument, flag::CANCEL_REPLACE, reason)?;
-            if !matches!(before.location, OrderLocation::Resting(_)) {
+            let waits =
+                before.location == OrderLocation::AwaitingClose && before.request.kind.is_limit();
+            if !waits && !matches!(before.location, OrderLocation::Resting(_)) {
                 return Err(RejectReason::NotInBook);
             }
         }

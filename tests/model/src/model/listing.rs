@@ -83,7 +83,10 @@ impl Model {
     }
 
     pub(super) fn delist(&mut self, instrument: InstrumentId) {
-        if self.instrument(instrument).definition.status != InstrumentStatus::Break {
+        if let Some(day) = self.instrument(instrument).day {
+            let day = TradingDay { phase: InstrumentStatus::Break, is_halted: false, ..day };
+            self.change_phase_of_day(instrument, day, false);
+        } else if self.instrument(instrument).definition.status != InstrumentStatus::Break {
             self.change_phase(instrument, InstrumentStatus::Break);
         }
         let it = self.instrument_mut(instrument);

@@ -114,10 +114,10 @@ impl Model {
             _ if !kind.is_limit() => {
                 self.expire(id, OrderStatus::Expired, CloseReason::NoLiquidity);
             }
-            TimeInForce::Gtc => self.rest(id),
             TimeInForce::Ioc | TimeInForce::Fok => {
                 self.expire(id, OrderStatus::Expired, CloseReason::ImmediateOrCancel);
             }
+            _ => self.rest(id),
         }
     }
 
@@ -154,7 +154,8 @@ impl Model {
                 // fill reported it as not filled, so it expires like an order that found no liquidity.
                 return MatchOutcome::Continue;
             }
-            let is_out = reference.is_some_and(|reference| is_outside(price, reference, up, down));
+            let is_out = reference.is_some_and(|reference| is_outside(price, reference, up, down))
+                || self.check_daily_limit(self.order(id).request.instrument, &[price]).is_err();
             let is_far = middle.is_some_and(|it| is_far(price, it, rules.volatility_band));
             if is_out || is_far {
                 self.probe = self.probe.map(|_| wanted);
@@ -205,8 +206,8 @@ impl Model {
         let reason = match taker.request.time_in_force {
             _ if is_maker => CloseReason::Exchange,
             _ if !taker.request.kind.is_limit() => CloseReason::NoLiquidity,
-            TimeInForce::Gtc => CloseReason::Exchange,
             TimeInForce::Ioc | TimeInForce::Fok => CloseReason::ImmediateOrCancel,
+            _ => CloseReason::Exchange,
         };
         self.expire(if is_maker { maker.id } else { taker.id }, OrderStatus::Expired, reason);
         if is_maker { MatchOutcome::Continue } else { MatchOutcome::Stopped }
@@ -368,6 +369,7 @@ impl Model {
         let both = self.end_trade(&print, trade, is_filled, false);
         self.refill(maker);
         self.emit_level(before.request.instrument, before.request.side, price);
+        self.note_open(before.request.instrument, price);
         both.iter().for_each(|order| self.end_list_of_filled(order));
         if is_filled { MatchOutcome::Filled } else { MatchOutcome::Continue }
     }

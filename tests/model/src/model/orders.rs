@@ -7,10 +7,11 @@ impl Model {
         &mut self,
         request: OrderRequest,
         terms: OrderTerms,
+        details: Option<OrderDetails>,
         dry_run: bool,
     ) -> CheckResult {
         self.check_owner(request.instrument, request.account)?;
-        let mut order = self.arriving(request, terms);
+        let mut order = Order { details, ..self.arriving(request, terms) };
         if dry_run && self.rules >= 3 {
             // A test order is only checked against the instrument's definition, so its peg is not resolved. (§15)
             order.location = OrderLocation::Pending;
@@ -73,6 +74,9 @@ impl Model {
         order.id = OrderId(self.last_order);
         let Order { id, request, terms, pegged_price, list, location, .. } = order;
         let execution = self.next_execution(request.instrument);
+        if let Some(details) = order.details {
+            self.emit(OrderDetailsSet { order: id, details });
+        }
         self.orders.insert(id, order);
         if terms == OrderTerms::NONE && list == OrderListId::NONE {
             self.emit(OrderAccepted { order: id, execution, request });
@@ -102,6 +106,9 @@ impl Model {
             if order.is_trailing() && order.request.stop_price.is_zero() {
                 order.extreme = last_trade;
             }
+        } else if self.order(id).request.time_in_force == TimeInForce::AtClose {
+            self.order_mut(id).location = OrderLocation::AwaitingClose;
+            self.join_final_auction(instrument);
         } else if self.order(id).location != OrderLocation::Collected {
             self.work(id);
         }

@@ -13,6 +13,9 @@ impl Model {
         if command.status.is_auction() && self.is_contract(*id) {
             return Err(RejectReason::UnsupportedCombination);
         }
+        if self.instrument(*id).day.is_some() {
+            return self.set_status_of_day(*id, command.status);
+        }
         if definition.status == command.status {
             return Err(RejectReason::NoChange);
         }
@@ -21,6 +24,9 @@ impl Model {
     }
 
     pub(super) fn change_phase(&mut self, id: InstrumentId, status: InstrumentStatus) {
+        if let Some(day) = self.instrument(id).day {
+            return self.change_phase_of_day(id, TradingDay { phase: status, ..day }, true);
+        }
         self.instrument_mut(id).definition.status = status;
         self.instrument_mut(id).is_delisted = false;
         self.emit(InstrumentStatusSet { instrument: id, status });
@@ -55,7 +61,7 @@ impl Model {
         self.instrument_mut(instrument).until = until;
         self.emit(TradingInterrupted { instrument, price, reference, until });
         self.change_phase(instrument, InstrumentStatus::VolatilityAuction);
-        match kind.is_limit() && time_in_force == TimeInForce::Gtc {
+        match kind.is_limit() && time_in_force.may_rest() {
             true => self.rest(taker),
             false => self.expire(taker, OrderStatus::Expired, CloseReason::Interrupted),
         }
@@ -73,7 +79,9 @@ impl Model {
             let due = last.and_then(|last| self.status_by_calendar(id, last.into()));
             let due = due.filter(|_| !self.instrument(id).is_delisted);
             let status = self.instrument(id).definition.status;
-            if let Some(due) = due.filter(|due| *due != status) {
+            if self.instrument(id).day.is_some() {
+                self.tick_day(id, last.unwrap_or(0));
+            } else if let Some(due) = due.filter(|due| *due != status) {
                 self.change_phase(id, due);
             }
             let Instrument { definition, until, .. } = self.instrument(id);

@@ -116,7 +116,7 @@ impl Model {
             return Ok(());
         }
         let OrderRequest { account, instrument, quantity_unit, .. } = order.request;
-        let today = self.now / DAY_NS;
+        let today = self.day_of_fills(instrument);
         let traded: i128 = self
             .fills
             .iter()
@@ -145,13 +145,16 @@ impl Model {
         }
     }
 
+    /// With trading days, fills count until the end of a day removes them. (§38)
+    pub(super) fn day_of_fills(&self, instrument: InstrumentId) -> u64 {
+        if self.instrument(instrument).day.is_some() { 0 } else { self.now / DAY_NS }
+    }
+
     /// Records one side of a trade. Fills of earlier days no longer count.
     pub(super) fn note_fill(&mut self, order: &Order, quantity: u64) {
         let OrderRequest { account, instrument, .. } = order.request;
-        let day = self.now / DAY_NS;
-        if self.fills.last().is_some_and(|it| it.day != day) {
-            self.fills.clear();
-        }
+        let day = self.day_of_fills(instrument);
+        self.fills.retain(|fill| fill.instrument != instrument || fill.day == day);
         self.fills.push(DayFill { day, account, instrument, quantity: i128::from(quantity) });
     }
 }

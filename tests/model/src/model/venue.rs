@@ -109,9 +109,12 @@ impl Model {
     /// Auctions begin and end by `SetInstrumentStatus` alone.
     fn bypasses_a_phase_change(&self, at: Option<usize>, status: InstrumentStatus) -> bool {
         let before = at.map(|at| &self.instruments[at]);
-        before.is_some_and(|Instrument { definition, collecting, .. }| {
+        before.is_some_and(|Instrument { definition, collecting, day, .. }| {
             definition.status != status
-                && (definition.status.is_auction() || status.is_auction() || *collecting)
+                && (definition.status.is_auction()
+                    || status.is_auction()
+                    || *collecting
+                    || day.is_some())
         })
     }
 
@@ -402,6 +405,7 @@ impl Instrument {
             delists_at: None,
             is_delisted: false,
             last_trade: None,
+            day: None,
             minutes: BTreeMap::new(),
             reference_trades: Vec::new(),
             collecting: definition.status.is_auction(),

@@ -2,6 +2,7 @@
 
 mod extended;
 mod fix;
+mod stocks;
 
 use engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
 use protocol::command::*;
@@ -38,6 +39,8 @@ pub struct RandomLog {
     /// The log time of the last step.
     now: u64,
     futures: Option<Box<FuturesMarket>>,
+    /// Set for a log of stocks: the trading date of each instrument, or 0.
+    trading_dates: Option<Vec<u32>>,
 }
 
 const SLOTS: u64 = 4;
@@ -102,6 +105,7 @@ impl RandomLog {
             endings: Vec::new(),
             now: SlotTracker::BEGINNING.0,
             futures: None,
+            trading_dates: None,
         };
         // A history needs the newest rules, and can only be set before the first trade.
         if extended && seed % 4 == 1 {
@@ -149,6 +153,9 @@ impl RandomLog {
             300.. if let Some(futures) = &mut self.futures => futures.next(),
             _ => self.order_command(),
         };
+        if self.trading_dates.is_some() {
+            self.change_for_stocks(&mut step);
+        }
         match self.random.below(400) {
             0 => step.numbering = Numbering::Again,
             1 => step.numbering = Numbering::Skip,
@@ -167,6 +174,11 @@ impl RandomLog {
     }
 
     pub fn observe(&mut self, event: &Event) {
+        if let Event::TradingDaySet(set) = event
+            && let Some(dates) = &mut self.trading_dates
+        {
+            dates[set.instrument.0 as usize - 1] = set.day.date;
+        }
         if self.extended {
             self.market.observe(event);
         } else {

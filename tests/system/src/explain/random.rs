@@ -114,5 +114,6 @@ fn every_order_of_a_random_market_is_explained_as_its_events_show() {
         let shape = Shape { instruments: 3, accounts: 8, open_orders: 60, bad_per_mille: 20 };
         check_random(seed, RandomLog::new(seed, shape), 1_200, 5);
         check_random(seed, RandomLog::extended(seed, shape), 1_500, 3);
+        check_random(seed, RandomLog::stocks(seed, shape), 1_500, 5);
     }
 }

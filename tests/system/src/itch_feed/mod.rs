@@ -16,7 +16,7 @@ use audit::translate;
 fn run(seed: u64) -> Audit {
     println!("seed {seed}");
     let shape = Shape { instruments: 2, accounts: 6, open_orders: 60, ..Shape::default() };
-    let (mut log, mut slots) = (RandomLog::extended(seed, shape), random_log::slots());
+    let (mut log, mut slots) = (RandomLog::pairs_or_stocks(seed, shape), random_log::slots());
     let (mut engine, mut audit, mut reloaded) =
         (Engine::new(), Audit::default(), Translator::default());
     let (mut restored, mut next_restored) = (Translator::default(), None);

@@ -18,7 +18,7 @@ fn the_book_from_the_messages_equals_the_engines_in_random_markets() {
     for seed in (0..6).map(|it| test_support::seed().wrapping_add(it)) {
         println!("seed {seed}");
         let shape = Shape { instruments: 2, accounts: 6, open_orders: 60, ..Shape::default() };
-        let (mut log, mut slots) = (RandomLog::extended(seed, shape), random_log::slots());
+        let (mut log, mut slots) = (RandomLog::pairs_or_stocks(seed, shape), random_log::slots());
         let (mut engine, mut follower) = (Engine::new(), Follower::new());
         for sequence in (1..=4_000).map(Sequence) {
             let ((stamp, command), mut events) = (slots.resolve(&log.next()), Vec::<Event>::new());

@@ -69,7 +69,7 @@ impl Market {
                 (request.account, request.instrument) = (open.account, open.instrument);
                 request.client_order_id = open.client_order_id;
             }
-            14 => request.time_in_force = self.random.pick(TimeInForce::ALL),
+            14 => request.time_in_force = self.random.pick(TimeInForce::BINANCE),
             15 => request.quantity_unit = QuantityUnit::Quote,
             16 => request.kind = self.random.pick(OrderKind::ALL),
             17 => request.stp_mode = StpMode::Transfer,

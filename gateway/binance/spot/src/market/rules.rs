@@ -1,5 +1,6 @@
 //! Endpoints for execution rules, reference prices and auctions.
 
+use gateway_core::calendar::write_trading_day;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use marketdata::{Instrument, Market};
@@ -110,12 +111,15 @@ pub(super) fn calculation(market: &Market, call: &Call<'_>) -> Result<String, Ap
     }))
 }
 
-/// `auction` (*ours*): the running auction, or the last one.
+/// `auction` (*ours*): the trading day, and the running auction or the last one.
 pub(super) fn auction(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
     let instrument = read::instrument(market, call.params)?;
     Ok(Json::of(call.unit, |json| {
         json.text_field("symbol", instrument.symbol());
         json.text_field("status", instrument.definition.status.as_str());
+        if let Some(day) = &instrument.day {
+            write_trading_day(json, day);
+        }
         let Some(auction) = &instrument.auction else {
             return json.null_field("auction");
         };

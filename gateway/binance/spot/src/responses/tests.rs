@@ -400,6 +400,8 @@ fn an_order_reports_why_it_expired() {
         (CloseReason::Liquidation, json!(null)),
         (CloseReason::Countdown, json!(null)),
         (CloseReason::GoodTillDate, json!(null)),
+        (CloseReason::EndOfDay, json!(null)),
+        (CloseReason::EndOfAuction, json!(null)),
         (CloseReason::Deleveraging, json!(null)),
     ];
     assert_eq!(reasons.len(), CloseReason::ALL.len());

@@ -32,6 +32,9 @@ pub fn new_client_order_id(
     params: &Params<'_>,
     name: &str,
 ) -> Result<Option<ClientOrderId>, ApiError> {
+    if params.is_of_standard_fix {
+        return client_order_id(params, name);
+    }
     params.get(name).map(|text| checked_id(name, text, accounts::ids::is_allowed)).transpose()
 }
 

@@ -4,7 +4,7 @@
 use gateway_core::error::ApiError;
 use gateway_core::state::OrderState;
 use protocol::command::*;
-use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Side, TimeInForce};
+use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Side};
 
 use super::identifiers::{client_order_id, instrument, new_client_order_id, order_list_id};
 use super::order_params::{OrderBasics, Reader, response_kind_or};
@@ -330,7 +330,7 @@ fn check_above_or_below(side: Side, kind: OrderKind, is_above: bool) -> Result<(
 
 /// Checks that an iceberg order of a pair is GTC.
 fn check_iceberg_is_gtc(order: &ListedOrder, names: &ParamNames) -> Result<(), ApiError> {
-    if order.terms.iceberg.is_zero() || order.request.time_in_force == TimeInForce::Gtc {
+    if order.terms.iceberg.is_zero() || order.request.time_in_force.may_rest() {
         return Ok(());
     }
     let ParamNames { iceberg, time_in_force, .. } = names;

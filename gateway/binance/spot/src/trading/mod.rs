@@ -1,6 +1,7 @@
 //! Signed endpoints: orders and account data.
 
 mod account;
+mod details;
 mod history;
 mod holdings;
 pub(crate) mod identifiers;
@@ -52,6 +53,9 @@ macro_rules! order_parameters {
             "pegOffsetValue",
             "pegOffsetType",
             "quoteNotionalLimit",
+            "expireDate",
+            "shortSale",
+            "customerAccount",
             $($more,)*
         ]
     };

@@ -15,6 +15,7 @@ use crate::executions::ResponseKind;
 use crate::order_fields::{self, Field, NewOrderFields, ParamNames, quote_limit_rejection, value};
 use binance_api::endpoint::Call;
 use binance_api::params::Params;
+use binance_api::rejection::no_trading_days;
 
 /// The order fields that the orders of a list share, or that have other parameter names in a list.
 #[derive(Debug, Clone, Copy)]
@@ -104,7 +105,7 @@ pub(crate) fn validate(
     let side = value(fields.side.take())?.ok_or_else(|| ApiError::mandatory("side"))?;
     let kind = value(fields.kind.take())?.ok_or_else(|| ApiError::mandatory("type"))?;
     // Checked before the quantity, which all order types have.
-    time_in_force(fields.time_in_force.clone(), names, &shape(kind))?;
+    time_in_force(fields.time_in_force.clone(), names, kind, owner.instrument)?;
     let base = value(fields.quantity.take())?;
     let quote = value(fields.quote_quantity.take())?;
     let (quantity, quantity_unit) = match (kind, base, quote) {
@@ -129,7 +130,7 @@ fn validate_terms(
 ) -> Result<ListedOrder, ApiError> {
     let OrderBasics { side, kind, quantity, quantity_unit } = basics;
     let shape = shape(kind);
-    let time_in_force = time_in_force(fields.time_in_force, names, &shape)?;
+    let time_in_force = time_in_force(fields.time_in_force, names, kind, instrument)?;
     let price = price(fields.price, fields.peg.is_some(), names, &shape)?;
     let (stop_price, trailing_delta) =
         trigger(fields.stop_price, fields.trailing_delta, names, &shape)?;
@@ -166,9 +167,20 @@ fn validate_terms(
 fn time_in_force(
     field: Field<TimeInForce>,
     names: &ParamNames,
-    shape: &Shape,
+    kind: OrderKind,
+    instrument: &Instrument,
 ) -> Result<TimeInForce, ApiError> {
-    match (field, shape.time_in_force) {
+    match (field, shape(kind).time_in_force) {
+        (Some(Ok(stated)), _) if stated.needs_trading_days() && instrument.day.is_some() => {
+            Ok(stated)
+        }
+        (Some(Ok(TimeInForce::Ioc)), false)
+            if kind == OrderKind::Market && instrument.day.is_some() =>
+        {
+            Ok(TimeInForce::Ioc)
+        }
+        // This is not left to the engine, because a node of an older version could not read the command.
+        (Some(Ok(stated)), true) if stated.needs_trading_days() => Err(no_trading_days()),
         (Some(_), false) => Err(ApiError::not_required(names.time_in_force)),
         (None, false) => Ok(TimeInForce::Gtc),
         (field, true) => value(field)?.ok_or_else(|| ApiError::mandatory(names.time_in_force)),

@@ -8,6 +8,7 @@ use protocol::{
     Quantity,
 };
 
+use super::details;
 use super::identifiers::{self, client_order_id, instrument, order_id};
 use super::order_params::{self, Reader};
 use crate::expect::CommandResult;
@@ -19,27 +20,37 @@ use binance_api::params::Params;
 /// `POST /api/v3/order`
 pub(super) fn place(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let order = Reader::new(state, call)?.order()?;
+    let details = details::read(state, call.params, &order.request)?;
     let kind = order.request.kind;
     let response = order_params::response_kind(call.params, kind)?;
-    Ok((new_order(call.envelope(), order, false), Expect::Place { kind, response }))
+    Ok((new_order(call.envelope(), order, details, false), Expect::Place { kind, response }))
 }
 
 /// `POST /api/v3/order/test`
 pub(super) fn test(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let order = Reader::new(state, call)?.order()?;
+    let details = details::read(state, call.params, &order.request)?;
     let OrderRequest { kind, instrument, account, .. } = order.request;
     order_params::response_kind(call.params, kind)?;
     let with_rates = call.params.boolean("computeCommissionRates")?.unwrap_or(false);
     let expect = Expect::Test { kind, instrument, account, with_rates };
-    Ok((new_order(call.envelope(), order, true), expect))
+    Ok((new_order(call.envelope(), order, details, true), expect))
 }
 
 /// Most orders have no order options, and use a smaller command.
-pub(crate) fn new_order(envelope: Envelope, order: ListedOrder, dry_run: bool) -> Command {
+#[inline(always)]
+pub(crate) fn new_order(
+    envelope: Envelope,
+    order: ListedOrder,
+    details: Option<OrderDetails>,
+    dry_run: bool,
+) -> Command {
     let ListedOrder { request, terms } = order;
-    match terms == OrderTerms::NONE {
-        true => NewOrder { envelope, request, dry_run }.into(),
-        false => NewOrderWithTerms { envelope, request, terms, dry_run }.into(),
+    let plain = NewOrderWithTerms { envelope, request, terms, dry_run };
+    match details {
+        Some(details) => NewOrderWithDetails { plain, details, is_restored: false }.into(),
+        None if terms == OrderTerms::NONE => NewOrder { envelope, request, dry_run }.into(),
+        None => plain.into(),
     }
 }
 
@@ -129,7 +140,7 @@ pub(super) fn cancel_replace(state: &OrderState, call: &Call<'_>) -> CommandResu
         order_identifiers(params, "cancelOrderId", "cancelOrigClientOrderId")?;
     let cancel_client_order_id =
         identifiers::new_client_order_id(params, "cancelNewClientOrderId")?;
-    let command = CancelReplace {
+    let plain = CancelReplace {
         envelope: call.envelope(),
         mode,
         restrictions: value(order_fields::restrictions(params))?
@@ -140,8 +151,12 @@ pub(super) fn cancel_replace(state: &OrderState, call: &Call<'_>) -> CommandResu
         request,
         terms,
     };
+    let command = match details::read(state, params, &request)? {
+        Some(details) => CancelReplaceWithDetails { plain, details }.into(),
+        None => plain.into(),
+    };
     let cancels_anyway = params.get("orderRateLimitExceededMode") == Some("CANCEL_ONLY");
-    Ok((command.into(), Expect::CancelReplace { kind: request.kind, response, cancels_anyway }))
+    Ok((command, Expect::CancelReplace { kind: request.kind, response, cancels_anyway }))
 }
 
 /// `PUT /api/v3/order/amend/keepPriority`

@@ -437,6 +437,10 @@ components:
         pY: { $ref: "#/components/schemas/Decimal" }
         eV: { type: string }
         eR: { type: string }
+        validity: { $ref: "#/components/schemas/Validity" }
+        expireDate: { $ref: "#/components/schemas/Date" }
+        shortSale: { $ref: "#/components/schemas/ShortSale" }
+        customerAccount: { type: string }
     AccountPosition:
       description: Balances that may have changed
       type: object

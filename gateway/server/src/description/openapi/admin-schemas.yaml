@@ -301,6 +301,8 @@
         symbol: { $ref: "#/components/schemas/Symbol" }
         status: { type: string }
         hasCalendar: { type: boolean, description: Left out if it has none }
+        isDelisted: { type: boolean, description: Left out if it is listed }
+        tradingDay: { $ref: "#/components/schemas/TradingDayState" }
         generatedPrice: { $ref: "#/components/schemas/Decimal" }
         contract: { $ref: "#/components/schemas/AdminContract" }
     RequestLog:
@@ -526,6 +528,25 @@
         earlyCloses:
           type: array
           items: { type: object, required: [date, time], properties: { date: { type: string }, time: { type: string } } }
+        tradingDays: { type: boolean, description: Stays as it is if it is left out }
+        dailyPriceLimit: { $ref: "#/components/schemas/Decimal" }
+    NewPhase:
+      type: object
+      required: [phase]
+      properties:
+        phase: { enum: [OPENING_AUCTION, TRADING, CLOSING_AUCTION, CLOSED, BREAK, CANCEL_ONLY] }
+    EndOfDay:
+      description: With `date`, a repeated request cannot end a second day.
+      type: object
+      properties:
+        symbol: { $ref: "#/components/schemas/Symbol" }
+        date: { $ref: "#/components/schemas/Date" }
+    EndedDay:
+      type: object
+      required: [date, nextDate]
+      properties:
+        date: { $ref: "#/components/schemas/Date" }
+        nextDate: { $ref: "#/components/schemas/Date" }
     CalendarEntry:
       description: "`days` takes `mon` to `sun`, ranges and lists; `time` is in the calendar's time zone."
       type: object

@@ -130,6 +130,9 @@ components:
     OrderStatus:
       enum: [NEW, PARTIALLY_FILLED, FILLED, CANCELED, REJECTED, EXPIRED, EXPIRED_IN_MATCH, PENDING_NEW]
     TimeInForce: { enum: [GTC, IOC, FOK] }
+    Validity: { enum: [DAY, GTD, OPG, CLS], description: A time in force that Binance lacks. `timeInForce` is then GTC }
+    ShortSale: { enum: [SHORT, SHORT_EXEMPT] }
+    Date: { type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$" }
     StpMode:
       description: The action taken when an account would trade with itself
       enum: [NONE, EXPIRE_TAKER, EXPIRE_MAKER, EXPIRE_BOTH, DECREMENT, TRANSFER]
@@ -138,7 +141,7 @@ components:
       type: string
       pattern: ^[A-Za-z0-9_-]{1,36}$
     ExistingClientOrderId:
-      description: Orders of earlier releases may also have `.`, `:` and `/`
+      description: Orders of standard FIX and of earlier releases may also have `.`, `:` and `/`
       type: string
       pattern: ^[.A-Z:/a-z0-9_-]{1,36}$
     StrategyType: { type: integer, minimum: 1000000, maximum: 2147483647 }

@@ -1,3 +1,54 @@
+  /admin/v1/instruments/{symbol}/phase:
+    put:
+      operationId: adminSetPhase
+      tags: [Admin]
+      summary: Sets the phase of a symbol with trading days, and keeps its halt
+      security: [{ Token: [] }]
+      parameters:
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewPhase" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/instruments/{symbol}/halt:
+    delete:
+      operationId: adminLiftHalt
+      tags: [Admin]
+      summary: Lifts the halt of a symbol with trading days
+      security: [{ Token: [] }]
+      parameters:
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/end-of-day:
+    post:
+      operationId: adminEndDay
+      tags: [Admin]
+      summary: Ends the trading day now
+      security: [{ Token: [] }]
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/EndOfDay" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/EndedDay" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
   /admin/v1/instruments/{symbol}:
     get:
       operationId: adminListing

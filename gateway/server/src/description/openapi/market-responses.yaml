@@ -205,6 +205,27 @@
         symbol: { $ref: "#/components/schemas/Symbol" }
         status: { type: string }
         auction: { oneOf: [{ $ref: "#/components/schemas/Auction" }, { type: "null" }] }
+        tradingDay: { $ref: "#/components/schemas/TradingDayState" }
+    TradingDayState:
+      description: Only of a symbol with trading days. A price is null if there is none.
+      type: object
+      required: [date, endTime, phase, isHalted, openPrice, referencePrice, lowerLimit, upperLimit, previous]
+      properties:
+        date: { $ref: "#/components/schemas/Date" }
+        endTime: { $ref: "#/components/schemas/Time" }
+        phase: { type: string }
+        isHalted: { type: boolean }
+        openPrice: { type: [string, "null"] }
+        referencePrice: { type: [string, "null"] }
+        lowerLimit: { type: [string, "null"] }
+        upperLimit: { type: [string, "null"] }
+        previous:
+          type: [object, "null"]
+          required: [date, openPrice, closePrice]
+          properties:
+            date: { $ref: "#/components/schemas/Date" }
+            openPrice: { type: [string, "null"] }
+            closePrice: { type: [string, "null"] }
     Auction:
       description: Price and quantity that would trade now, or traded at the end.
       type: object

@@ -32,6 +32,10 @@
         preventedMatchId: { type: integer }
         preventedQuantity: { $ref: "#/components/schemas/Decimal" }
         expiryReason: { type: string }
+        validity: { $ref: "#/components/schemas/Validity" }
+        expireDate: { $ref: "#/components/schemas/Date" }
+        shortSale: { $ref: "#/components/schemas/ShortSale" }
+        customerAccount: { type: string }
         fills: { type: array, items: { $ref: "#/components/schemas/Fill" } }
         preventedMatches: { type: array, items: { $ref: "#/components/schemas/PreventedAtPlacing" } }
         tradeGroupId: { type: integer }
@@ -90,6 +94,10 @@
         preventedMatchId: { type: integer }
         preventedQuantity: { $ref: "#/components/schemas/Decimal" }
         expiryReason: { type: string }
+        validity: { $ref: "#/components/schemas/Validity" }
+        expireDate: { $ref: "#/components/schemas/Date" }
+        shortSale: { $ref: "#/components/schemas/ShortSale" }
+        customerAccount: { type: string }
     Order:
       description: "`origQty` is missing while it depends on another order."
       type: object
@@ -128,6 +136,10 @@
         preventedMatchId: { type: integer }
         preventedQuantity: { $ref: "#/components/schemas/Decimal" }
         expiryReason: { type: string }
+        validity: { $ref: "#/components/schemas/Validity" }
+        expireDate: { $ref: "#/components/schemas/Date" }
+        shortSale: { $ref: "#/components/schemas/ShortSale" }
+        customerAccount: { type: string }
     TestedOrder:
       description: Empty unless `computeCommissionRates` is true.
       type: object
@@ -203,6 +215,10 @@
         preventedMatchId: { type: integer }
         preventedQuantity: { $ref: "#/components/schemas/Decimal" }
         expiryReason: { type: string }
+        validity: { $ref: "#/components/schemas/Validity" }
+        expireDate: { $ref: "#/components/schemas/Date" }
+        shortSale: { $ref: "#/components/schemas/ShortSale" }
+        customerAccount: { type: string }
     AmendedList:
       type: object
       required: [orderListId, contingencyType, listOrderStatus, listClientOrderId, symbol, orders]

@@ -389,6 +389,6 @@ fn command_of(kind: RequestKind<'_>) -> Result<Command, Rejection> {
         .into(),
         RequestKind::MassCancel(..) => CancelAllOrders { envelope, account, instrument }.into(),
         RequestKind::Rejected(rejection) => return Err(rejection.clone()),
-        RequestKind::Status(_) => return Err(invalid()),
+        RequestKind::Status(_) | RequestKind::MarketStatus(_) => return Err(invalid()),
     })
 }

@@ -239,13 +239,18 @@ fn a_session_above_the_limit_replaces_the_oldest() {
 #[test]
 fn reports_of_any_market_have_unique_ids_and_do_not_depend_on_retention() {
     let shape = Shape { instruments: 3, accounts: 4, open_orders: 60, ..Shape::default() };
+    check_reports(RandomLog::extended(test_support::seed(), shape));
+    check_reports(RandomLog::stocks(test_support::seed(), shape));
+}
+
+fn check_reports(log: RandomLog) {
     let mut nodes = [0, 1_000].map(|closed_orders_max| {
         let accounts = Accounts::new(Kept { closed_orders_max, fills_max: 1 }, 0);
         let mut store = Store::new(KEPT);
         (1..=4).for_each(|id| log_on(&mut store, AccountId(id), "BOT", 1_000_000 + id));
         (accounts, Market::new(History::default()), store)
     });
-    RandomLog::extended(test_support::seed(), shape).play(6_000, |_, _, events| {
+    log.play(6_000, |_, _, events| {
         let Some(Event::CommandBegan(command)) = events.first() else { return };
         for (accounts, market, store) in &mut nodes {
             cluster::apply(events, command, (accounts, market, store));

@@ -90,6 +90,7 @@ impl Model {
         let is_supported = request.quantity_unit == QuantityUnit::Base
             && request.stop_price.is_zero()
             && (kind.is_limit() || price.is_zero())
+            && TimeInForce::BINANCE.contains(&request.time_in_force)
             && (kind == OrderKind::Limit || request.time_in_force == TimeInForce::Gtc);
         require(is_supported, UnsupportedCombination)?;
         let modes = self.instrument(instrument).definition.allowed_stp_modes;

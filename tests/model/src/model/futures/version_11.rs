@@ -1,7 +1,7 @@
 //! Options, reversals, auto-deleveraging and restored state. (§31)
 
 use protocol::RejectReason::*;
-use protocol::command::{NewOrderWithTerms, OrderRequest};
+use protocol::command::{NewOrderWithTerms, OrderDetails, OrderRequest};
 use protocol::event::OrderIdsSkipped;
 use protocol::futures::*;
 use protocol::instrument::filter;
@@ -26,7 +26,7 @@ impl Model {
             Command::ModificationWithOptions(it) => self.modify_contract_order(it),
             Command::DeleveragePosition(it) => self.deleverage(it),
             Command::RestorePosition(it) => self.restore_position(it),
-            Command::RestoreOrder(it) => self.restore_spot_order(&it.plain),
+            Command::RestoreOrder(it) => self.restore_spot_order(&it.plain, None),
             Command::SkipOrderIds(it) => {
                 require(it.next.0 <= 9 * 10u64.pow(18), InvalidDefinition)?;
                 require(it.next.0 > self.last_order + 1, NoChange)?;
@@ -40,7 +40,11 @@ impl Model {
         result
     }
 
-    fn restore_spot_order(&mut self, new: &NewOrderWithTerms) -> CheckResult {
+    pub(in crate::model) fn restore_spot_order(
+        &mut self,
+        new: &NewOrderWithTerms,
+        details: Option<OrderDetails>,
+    ) -> CheckResult {
         let instrument = new.request.instrument;
         require(
             (1..=self.instruments.len()).contains(&(instrument.0 as usize)),
@@ -55,7 +59,7 @@ impl Model {
         };
         self.instrument_mut(instrument).definition.filters.present &=
             !(filter::NOTIONAL | filter::MIN_NOTIONAL | bands);
-        let result = self.new_order(new.request, new.terms, false);
+        let result = self.new_order(new.request, new.terms, details, false);
         self.instrument_mut(instrument).definition.filters.present = present;
         result
     }

@@ -1,0 +1,7 @@
+//! Trading days (docs/internals/rules-trading-days.md).
+//!
+//! `schedule` begins and ends the days, `phases` has halts and changes of phase, and `orders` has the times in force.
+
+pub(crate) mod orders;
+mod phases;
+mod schedule;

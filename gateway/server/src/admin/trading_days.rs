@@ -1,0 +1,78 @@
+//! Admin routes for instruments that have trading days: the phase, the end of a halt, and the end of the day.
+
+use gateway_core::calendar::{DATE_ALLOWED, parse_date, parse_status, settable_words};
+use gateway_core::error::ApiError;
+use protocol::date::day_text;
+use protocol::instrument::Symbol;
+use protocol::trading_day::{EndTradingDay, LiftHalt, SetPhase};
+use protocol::{Envelope, InstrumentStatus};
+use serde::Deserialize;
+
+use super::request::{Admin, AdminResult, find_instrument, object, rejection};
+
+const ADVICE: &str = "set trading_days = true in the calendar";
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewPhase {
+    phase: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EndOfDay {
+    symbol: Option<String>,
+    /// With it, a repeated request cannot end a second day.
+    date: Option<String>,
+}
+
+impl Admin<'_> {
+    pub(super) async fn set_phase(&self, symbol: &str) -> AdminResult {
+        let requested: NewPhase = self.read()?;
+        let phase = parse_status(&requested.phase).filter(|phase| *phase != InstrumentStatus::Halt);
+        let phase = phase.ok_or_else(|| {
+            rejection(400, format!("phase: one of {}", settable_words().replace("HALT, ", "")))
+        })?;
+        let (symbol, _) = self.trading_date(Some(symbol))?;
+        self.execute(SetPhase { envelope: Envelope::INTERNAL, symbol, phase }).await
+    }
+
+    pub(super) async fn lift_halt(&self, symbol: &str) -> AdminResult {
+        let (symbol, _) = self.trading_date(Some(symbol))?;
+        self.execute(LiftHalt { envelope: Envelope::INTERNAL, symbol }).await
+    }
+
+    pub(super) async fn end_day(&self) -> AdminResult {
+        let requested: EndOfDay = self.read()?;
+        let (symbol, mut date) = self.trading_date(requested.symbol.as_deref())?;
+        if let Some(text) = &requested.date {
+            date = parse_date(text)
+                .ok_or_else(|| rejection(400, format!("date: {DATE_ALLOWED}")))?
+                .into();
+        }
+        self.execute(EndTradingDay { envelope: Envelope::INTERNAL, symbol, date }).await?;
+        let (_, next) = self.trading_date(requested.symbol.as_deref())?;
+        Ok(object(|json| {
+            json.text_field("date", &day_text(date.into()));
+            json.text_field("nextDate", &day_text(next.into()));
+        }))
+    }
+
+    /// Returns a symbol and its trading date. Without a symbol, it returns an empty one and the earliest date.
+    fn trading_date(&self, symbol: Option<&str>) -> Result<(Symbol, u32), ApiError> {
+        let core = self.core()?;
+        let Some(symbol) = symbol else {
+            let days = core.views.market.instruments().filter_map(|instrument| instrument.day);
+            let date = days
+                .map(|day| day.date)
+                .min()
+                .ok_or_else(|| rejection(409, format!("no symbol has trading days: {ADVICE}")))?;
+            return Ok((Symbol::EMPTY, date));
+        };
+        let instrument = find_instrument(&core.views, symbol)?;
+        let day = instrument
+            .day
+            .ok_or_else(|| rejection(409, format!("{symbol} has no trading days: {ADVICE}")))?;
+        Ok((instrument.definition.symbol, day.date))
+    }
+}
