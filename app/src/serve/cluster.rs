@@ -1,4 +1,4 @@
-//! Start-up of a cluster member: it catches up with the other nodes, and then applies the configuration
+//! Start-up of a cluster member: it catches up with the other nodes, and the leader applies the configuration
 //! if all of them have the same one.
 
 use std::cmp::Reverse;
@@ -17,7 +17,7 @@ use protocol::instrument::InstrumentDefinition;
 use protocol::{Bytes, Command, KeyKind, RollingHash, Stamp};
 use tracing::{info, warn};
 
-use super::pending_changes::{applicable, set_deadline};
+use super::pending_changes::{applicable, count_changes, is_leader, set_deadline};
 use super::read_models::{self, ReadModels};
 use super::start::Startup;
 
@@ -26,6 +26,9 @@ const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// How long start-up waits for the other nodes to report their configuration.
 const AGREEMENT_TIMEOUT: Duration = Duration::from_millis(1_500);
+
+/// How long a starting follower waits for the leader to apply the configuration.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A returning node takes clients once it is at most this many commands behind the cluster.
 const OPENING_LAG_MAX: u64 = 5_000;
@@ -123,8 +126,8 @@ impl ViewLoader<'_> {
         Ok(())
     }
 
-    /// Waits until the venue is set up. The first leader sets it up. Later, a starting node applies its
-    /// configuration if all nodes have the same one. Returns the slot if changes have to wait for that.
+    /// Waits until the venue is set up. Only the leader sends commands, because two nodes' plans could undo each
+    /// other. Returns the slot if changes have to wait for a leader that has them.
     pub(super) fn set_up_venue(
         &mut self,
         start: &Startup<'_>,
@@ -134,27 +137,48 @@ impl ViewLoader<'_> {
         may_wait: &mut dyn FnMut() -> Result<()>,
     ) -> Result<Option<Slot>> {
         node.set_venue_hashes(venue_hash(start, sealer)?, secrets_hash(start, sealer)?);
-        let mut missing = loop {
+        let mut waits_since = None;
+        let missing = loop {
+            // A node that led before it caught up has all commands of earlier leaders.
+            let leads = is_leader(node);
             self.catch_up_with_cluster(node, may_wait)?;
-            let leads = node.cluster_view().is_some_and(|view| view.status.is_leader);
-            if leads || self.state.rules.is_some() {
-                break start.missing(self.state, sealer, true)?;
+            if self.state.rules.is_none() {
+                if leads {
+                    break start.missing(self.state, sealer, true)?;
+                }
+                continue;
             }
-        };
-        if self.state.rules.is_some() && !missing.is_empty() {
+            let missing_before = start.missing(self.state, sealer, true)?.len();
+            if missing_before == 0 {
+                return Ok(None);
+            }
             let is_agreed = wait_for_agreement(node, may_wait)?;
-            missing = applicable(start, (self.state, sealer), node, is_agreed)?;
-            if !is_agreed && !missing.is_empty() {
-                warn!(
-                    "the venue differs from this configuration, by {} commands: they apply \
-                     when all members have the same configuration",
-                    missing.len()
-                );
+            self.catch_up()?;
+            // The first leader needs no agreement, and may still be setting the venue up.
+            if start.missing(self.state, sealer, true)?.len() < missing_before {
+                continue;
+            }
+            let mut missing = applicable(start, (self.state, sealer), node)?;
+            if missing.is_empty() || is_agreed && leads && is_leader(node) {
+                set_deadline(&mut missing, self.models.views.stamp);
+                break missing;
+            }
+            let count = count_changes(&missing);
+            if count == 0 {
                 return Ok(Some(admin));
             }
-            self.catch_up()?;
-            set_deadline(&mut missing, self.models.views.stamp);
-        }
+            let condition = if !is_agreed {
+                "all members have the same configuration"
+            } else if waits_since.get_or_insert_with(Instant::now).elapsed() > LEADER_TIMEOUT {
+                "this node leads, or all members have been restarted"
+            } else {
+                continue;
+            };
+            warn!(
+                "the venue differs from this configuration, by {count} commands: they apply when {condition}"
+            );
+            return Ok(Some(admin));
+        };
         if !missing.is_empty() {
             match venue::set_up(admin, u64::from_le_bytes(random_bytes()?), &missing, may_wait) {
                 Err(error) if error.is::<venue::SetUpExpired>() => warn!("{error}"),

@@ -1,4 +1,4 @@
-//! Changes of the configuration in a cluster. They are applied only when all members have them, which may be long
+//! Changes of the configuration in a cluster. The leader applies them when all members have them, which may be long
 //! after a node's start.
 
 use std::sync::Arc;
@@ -12,7 +12,9 @@ use cli_support::Signals;
 use node::seal::{Sealer, random_bytes};
 use node::venue::{self, VenueState};
 use node::{NodeHandle, RunningNode};
-use protocol::rules::{RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS, RULES_STOCK_EXCHANGE};
+use protocol::rules::{
+    RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS, RULES_STOCK_EXCHANGE, RULES_TRADING_DAYS,
+};
 use protocol::{Command, Stamp};
 use tracing::{error, info, warn};
 
@@ -22,8 +24,8 @@ use super::start::Startup;
 
 /// A change that has not been executed by then is dropped.
 const CHANGES_TIMEOUT: Duration = Duration::from_secs(10);
-/// The members must agree for this long, because a node that is starting applies the changes itself.
-const AGREEMENT_MIN: Duration = Duration::from_secs(3);
+/// A node compares its configuration with the venue at this interval.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Changes that wait while the node serves.
 pub(super) struct PendingChanges {
@@ -37,12 +39,10 @@ pub(super) struct PendingChanges {
 
 impl PendingChanges {
     pub(super) fn new(
-        run: &RunState,
         slot: Slot,
         (state, stamp): (VenueState, Stamp),
         sealer: &Arc<Sealer>,
     ) -> PendingChanges {
-        run.has_pending_changes.store(true, Ordering::Relaxed);
         PendingChanges { slot, state, stamp, sealer: Arc::clone(sealer), check_at: Instant::now() }
     }
 
@@ -60,18 +60,20 @@ impl PendingChanges {
             Ok(())
         })?;
         let (node, now) = (running.handle(), Instant::now());
-        let is_due = now >= self.check_at;
-        let is_agreed = node.is_same_venue();
-        if is_due || !is_agreed {
-            self.check_at = now + AGREEMENT_MIN;
-        }
-        if !is_due || !is_agreed {
+        if now < self.check_at {
             return Ok(Some(self));
         }
-        let leads = node.cluster_view().is_some_and(|it| it.status.is_leader);
-        let applied = match applicable(start, (&self.state, &self.sealer), &node, leads) {
+        self.check_at = now + CHECK_INTERVAL;
+        let missing = start.missing(&self.state, &self.sealer, true);
+        if let Ok(missing) = &missing
+            && !missing.is_empty()
+            && !(is_leader(&node) && node.is_same_venue())
+        {
+            run.has_pending_changes.store(count_changes(missing) > 0, Ordering::Relaxed);
+            return Ok(Some(self));
+        }
+        let applied = match applicable(start, (&self.state, &self.sealer), &node) {
             Ok(changes) if changes.is_empty() => Ok(()),
-            Ok(_) if !leads => return Ok(Some(self)),
             Ok(mut changes) => {
                 info!("all members have the same configuration now, so it is applied");
                 set_deadline(&mut changes, self.stamp);
@@ -89,24 +91,42 @@ impl PendingChanges {
     }
 }
 
-/// The missing commands that every member can execute. `records` adds those that only record the configuration.
+pub(super) fn is_leader(node: &NodeHandle) -> bool {
+    node.cluster_view().is_some_and(|view| view.status.is_leader)
+}
+
+fn is_bookkeeping(command: &Command) -> bool {
+    matches!(command, Command::SetRules(_) | Command::RecordConfiguration(_))
+}
+
+/// The number of commands that change the venue for its users.
+pub(super) fn count_changes(commands: &[Command]) -> usize {
+    commands.iter().filter(|command| !is_bookkeeping(command)).count()
+}
+
+/// The missing commands that every member can execute.
 pub(super) fn applicable(
     start: &Startup<'_>,
     (state, sealer): (&VenueState, &Sealer),
     node: &NodeHandle,
-    records: bool,
 ) -> Result<Vec<Command>> {
-    let rules = node.common_rules();
+    // A member that is down reports no version, but it must know the rules that are in force.
+    let rules = node.common_rules().max(state.rules.unwrap_or(0));
     let has_contracts = start.config.venue.contracts().next().is_some();
-    let lacks_futures = has_contracts && rules < RULES_FUTURES && state.rules < Some(RULES_FUTURES);
+    let lacks_futures = has_contracts && rules < RULES_FUTURES;
     if lacks_futures {
-        warn!("the contracts are not defined yet: upgrade all nodes, then restart one");
+        warn!("the contracts are not defined yet: upgrade all nodes, then restart each once more");
     }
     let mut missing = start.missing(state, sealer, !lacks_futures)?;
     // Older nodes cannot read these. After an upgrade the leader sets the rules, and the next start records.
-    if !records || rules < engine::RULES_VERSION {
-        missing.retain(|it| !matches!(it, Command::SetRules(_) | Command::RecordConfiguration(_)));
+    if rules < engine::RULES_VERSION {
+        missing.retain(|command| !is_bookkeeping(command));
     }
+    let has_days = missing.iter().any(|command| matches!(command, Command::SetTradingDays(_)));
+    ensure!(
+        !has_days || rules >= RULES_TRADING_DAYS,
+        "`trading_days` needs outcry 0.9 on every node: upgrade them before you change the configuration"
+    );
     if rules < RULES_STOCK_EXCHANGE {
         missing = missing.into_iter().map(for_older_rules).collect::<Result<_>>()?;
     }

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use anyhow::Result;
 use bus::{EventReader, Slot, Waker};
@@ -16,7 +17,7 @@ use super::cluster::ViewLoader;
 use super::early::{EarlyViews, empty_models};
 use super::gateway_thread::{JoinedGateway, gateway_options};
 use super::mirroring::{JoinedMirrors, MirrorSlot};
-use super::pending_changes::PendingChanges;
+use super::pending_changes::{PendingChanges, count_changes};
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
 use super::run_state::Restart;
@@ -151,8 +152,9 @@ impl GatewaySlot {
             })?;
             if let Some(mut slot) = unused {
                 slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
+                let changes = count_changes(&start.missing(loader.state, sealer, true)?);
+                pipeline.run.has_pending_changes.store(changes > 0, Ordering::Relaxed);
                 pending = Some(PendingChanges::new(
-                    &pipeline.run,
                     slot,
                     (loader.state.clone(), loader.models.views.stamp),
                     sealer,
