@@ -73,6 +73,8 @@ enum Arguments {
     Peak(peak::Arguments),
     /// A trading day: the average rate with a peak every ten minutes, then a kill and a restart
     Day(day::Arguments),
+    /// The end of a trading day that expires many orders of one account
+    Close(wires::close::Arguments),
     /// The time of an order behind a trade that has many subscribers
     Readers(readers::Arguments),
     /// What it costs to measure latency
@@ -141,6 +143,7 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Engine(arguments) => engine_bench::run(&arguments, Vec::new(), print),
         Arguments::Futures(arguments) => futures_bench::run(&arguments, print),
         Arguments::Cluster(arguments) => cluster_bench::run(&arguments, print),
+        Arguments::Close(arguments) => wires::close::run(&arguments, print),
         Arguments::Readers(arguments) => readers::run(&arguments, print),
         Arguments::Order(arguments) => order::run(&arguments, print),
         Arguments::Peak(arguments) => peak::run(&arguments, print),

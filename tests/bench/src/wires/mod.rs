@@ -25,6 +25,7 @@
 
 mod af_xdp;
 mod arrivals;
+pub mod close;
 mod compare;
 mod cost;
 mod exchange;

@@ -29,6 +29,8 @@ pub(super) enum Protocol {
 pub(super) enum Request {
     /// A sell order that rests.
     Rest,
+    /// The same as a day order. Only for standard FIX.
+    RestForTheDay,
     /// A buy order that is filled at once.
     Take,
     /// A cancel of the order that had this request number.
@@ -48,7 +50,7 @@ pub(super) struct Trader {
     link: Link,
     /// `None` on the WebSocket API.
     fix: Option<FixSession>,
-    symbol: LoadSymbol,
+    pub(super) symbol: LoadSymbol,
     out: Vec<u8>,
     /// The number of the next request, which is also its client order id.
     pub(super) next_number: u64,
@@ -139,7 +141,12 @@ impl Trader {
                     .char(tag::ORD_TYPE, b'2')
                     .decimal(tag::PRICE, *price)
                     .decimal(tag::ORDER_QTY, *quantity);
-                fields.char(tag::TIME_IN_FORCE, if side == Side::Buy { b'3' } else { b'1' });
+                let time_in_force = match request {
+                    Request::Take => b'3',
+                    Request::RestForTheDay => b'0',
+                    _ => b'1',
+                };
+                fields.char(tag::TIME_IN_FORCE, time_in_force);
             }
             if is_standard || !is_cancel {
                 fields.char(tag::SIDE, if side == Side::Buy { b'1' } else { b'2' });
