@@ -11,7 +11,8 @@ MESSAGE_TYPES = {
     "MarketDataRequest": "V", "MarketDataSnapshot": "W", "MarketDataIncrementalRefresh": "X",
     "MarketDataRequestReject": "Y", "BusinessMessageReject": "j", "OrderMassCancelRequest": "q",
     "OrderMassCancelReport": "r", "SecurityListRequest": "x", "SecurityList": "y", "OrderMassStatusRequest": "AF",
-    "CollateralInquiry": "BB",
+    "CollateralInquiry": "BB", "SecurityStatusRequest": "e", "SecurityStatus": "f",
+    "TradingSessionStatusRequest": "g", "TradingSessionStatus": "h",
     # Binance's names and additions.
     "InstrumentListRequest": "x", "InstrumentList": "y", "OrderAmendKeepPriorityRequest": "XAK",
     "OrderAmendReject": "XAR", "OrderCancelRequestAndNewOrderSingle": "XCN", "LimitQuery": "XLQ",
@@ -34,7 +35,8 @@ TAGS = {
     "CxlRejResponseTo": 434, "MassCancelRequestType": 530, "MassCancelResponse": 531, "TotalAffectedOrders": 533,
     "Username": 553, "Password": 554, "SecurityListRequestType": 559, "SecurityRequestResult": 560,
     "MinTradeVol": 562, "MassStatusReqID": 584, "MassStatusReqType": 585, "CollInquiryID": 909,
-    "LastRptRequested": 912,
+    "LastRptRequested": 912, "Commission": 12, "SecurityStatusReqID": 324, "SecurityTradingStatus": 326,
+    "TradSesReqID": 335, "TradSesStatus": 340, "ExpireDate": 432,
     # Binance's names and additions.
     "InstrumentReqID": 320, "InstrumentListRequestType": 559, "MinPriceIncrement": 969, "TradeID": 1003,
     "AggressorIndicator": 1057, "TriggerType": 1100, "TriggerAction": 1101, "TriggerPrice": 1102,
@@ -49,7 +51,7 @@ TAGS = {
 
 
 class Side:
-    BUY, SELL = "1", "2"
+    BUY, SELL, SELL_SHORT = "1", "2", "5"
 
 
 class OrdType:
@@ -57,7 +59,7 @@ class OrdType:
 
 
 class TimeInForce:
-    GTC, IOC = "1", "3"
+    DAY, GTC, AT_OPENING, IOC, GTD, AT_CLOSE = "0", "1", "2", "3", "6", "7"
 
 
 class ExecType:
@@ -69,7 +71,7 @@ class OrdStatus:
 
 
 class MDEntryType:
-    BID, OFFER, TRADE = "0", "1", "2"
+    BID, OFFER, TRADE, OPEN, CLOSE = "0", "1", "2", "4", "5"
 
 
 class MDUpdateAction:

@@ -35,7 +35,7 @@ SocketConnectPort={port}
 class Client(quickfix.Application):
     """After a disconnect, it stays logged out until `log_on` is called."""
 
-    def __init__(self, address, username, password, reset_on_logon="N"):
+    def __init__(self, address, username, password, reset_on_logon="N", other_addresses=()):
         super().__init__()
         self.received, self.sent = MessageLog(), MessageLog()
         self.take = self.received.take
@@ -46,6 +46,9 @@ class Client(quickfix.Application):
         values = dict(host=host, port=port, comp_id=new_id(), reset=reset_on_logon)
         with tempfile.NamedTemporaryFile("w") as file:
             file.write(SETTINGS.format(prefix=sys.prefix, timeout=TIMEOUT_SECONDS, **values))
+            for number, other in enumerate(other_addresses, 1):
+                host, port = host_and_port(require_loopback(other))
+                file.write(f"SocketConnectHost{number}={host}\nSocketConnectPort{number}={port}\n")
             file.flush()
             self._settings = quickfix.SessionSettings(file.name)
         self._store = quickfix.MemoryStoreFactory()

@@ -42,11 +42,11 @@ wait_for 'outcry state --account alice | grep STK002.*20'
 
 
 def is_far_from_a_change():
-    """The calendar would undo the guide's phases, and the report covers one UTC day."""
+    """The calendar would undo the guide's phases."""
     for seconds in range(SECONDS_MAX):
         moment = datetime.now(UTC) + timedelta(seconds=seconds)
         local = moment.astimezone(ZoneInfo("America/New_York")).strftime("%H:%M")
-        if local in ["09:00", "09:30", "12:50", "13:00", "16:00", "16:10"] or moment.strftime("%H:%M") == "00:00":
+        if local in ["09:00", "09:30", "13:00", "13:10", "16:00", "16:10"] or moment.strftime("%H:%M") == "00:00":
             return False
     return True
 
