@@ -1,8 +1,8 @@
 // The account selectors, and the balances of the selected account.
 import { $, draw, emit, exact, fill, h, on, set, throttle } from './base.js';
-import { instrument } from './market.js';
 import { acknowledged } from './orders.js';
-import { S, accountCall, admin, switchAccount } from './net.js';
+import { accountCall, admin, switchAccount } from './net.js';
+import { S, instrument } from './state.js';
 
 /** Balances show all their digits, and at least this many decimal places. */
 const PLACES = 2;

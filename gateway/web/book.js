@@ -1,8 +1,9 @@
 // The order book panel. It has a fixed set of rows, and updates change only their text.
 import { $, draw, emit, exact, fill, grouped, h, on, set, setAttr, size } from './base.js';
-import { M, choose, instrument } from './market.js';
+import { choose } from './market.js';
 import { open } from './orders.js';
-import { S, get } from './net.js';
+import { get } from './net.js';
+import { M, S, instrument } from './state.js';
 
 const ROW = 21;
 const MIDDLE = 38;

@@ -1,6 +1,7 @@
 // The data of the chart: the candles of the selected symbol and interval, and the account's fills.
 import { emit, on } from './base.js';
-import { S, accountCall, get } from './net.js';
+import { accountCall, get } from './net.js';
+import { S } from './state.js';
 
 /** The intervals that can be selected, with their lengths in seconds. */
 export const INTERVALS = new Map([

@@ -18,9 +18,8 @@ import {
   throttle,
 } from './base.js';
 import { INTERVALS, candles, chooseInterval, fills, intervalMs } from './candles.js';
-import { M, instrument } from './market.js';
 import { open } from './orders.js';
-import { S } from './net.js';
+import { M, S, instrument } from './state.js';
 
 const [MINUTE, HOUR, DAY] = [60, 3600, 86_400];
 const MONTH = 30 * DAY;

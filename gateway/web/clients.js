@@ -1,6 +1,7 @@
 // Snippets that point a client at this exchange: the lines of docs/start/clients.md with this address.
 import { copy, h, set, setAttr } from './base.js';
-import { S, admin } from './net.js';
+import { admin } from './net.js';
+import { S } from './state.js';
 
 const http = location.origin;
 

@@ -16,8 +16,9 @@ import {
 } from './base.js';
 import { count, missing } from './market.js';
 import { acknowledged } from './orders.js';
-import { S, addressOf, admin, now } from './net.js';
+import { addressOf, admin } from './net.js';
 import { drawStandbys, standbySection } from './standby.js';
+import { S, now } from './state.js';
 
 /** The time span shown, and the redraw interval. */
 const SPAN_MS = 30_000;

@@ -2,8 +2,8 @@
 import { $, arrange, clock, draw, emit, fill, grouped, h, on, plural, set, setAttr } from './base.js';
 import { hitDetails, recentHits, removeRules, rules } from './faults.js';
 import { BLANK, find } from './orders.js';
-import { S } from './net.js';
 import { ruleForm } from './rule-form.js';
+import { S } from './state.js';
 
 const about = h('span', { class: 'dim' });
 const unavailable = h('div');

@@ -1,6 +1,7 @@
 // The fault rules of the connected node and their hits, and the notice in the header while a rule is active.
 import { $, emit, h, on, plural, set } from './base.js';
-import { S, admin } from './net.js';
+import { admin } from './net.js';
+import { S } from './state.js';
 
 /** The number of hits that are kept for the list, and for the orders that they concern. */
 const KEPT = { recent: 50, ofOrders: 500 };

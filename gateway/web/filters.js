@@ -1,7 +1,7 @@
 // Explains a rejection by a filter: which value was sent, and which tick, step or limit it broke.
 import { isDecimal, trimmed } from './base.js';
-import { filtersOf, instrument } from './market.js';
-import { S, call } from './net.js';
+import { call } from './net.js';
+import { S, filtersOf, instrument } from './state.js';
 
 /** Amounts have at most this many decimal places. */
 const PLACES = 8;

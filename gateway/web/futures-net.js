@@ -1,7 +1,8 @@
 // The connection to the futures API. The other panels use spot's requests and events with a contract's stored
 // symbol, and this module translates them.
 import { emit, on, parseJson } from './base.js';
-import { ApiError, S, call, get, now, socket } from './net.js';
+import { ApiError, call, get, socket } from './net.js';
+import { S, now } from './state.js';
 
 /** A listen key lives for an hour. */
 const KEEP_ALIVE_MS = 600_000;

@@ -2,10 +2,10 @@
 // order form. The page loads this module only if the exchange lists a contract.
 import { $, emit, fill, grouped, h, on, set, setAttr } from './base.js';
 import { callContract, contractOf, follow, futuresCall, getContract, stored, symbols } from './futures-net.js';
-import { filtersOf, instrument, polledSymbols } from './market.js';
-import { S, get, now } from './net.js';
+import { get } from './net.js';
 import { levels, loadPositions, settingsOf, summary } from './positions.js';
 import { showError, showMessage } from './ticket.js';
+import { S, filtersOf, instrument, now, polledSymbols } from './state.js';
 
 const LEVERAGES = [1, 2, 3, 5, 10, 20, 25, 50, 75, 100, 125];
 

@@ -1,6 +1,6 @@
 // The latency view: order latency by stage, from first byte to response, and the browser's round trips.
 import { $, color, draw, fill, grouped, h, on, prepareCanvas, set } from './base.js';
-import { S } from './net.js';
+import { S } from './state.js';
 
 const PLOTTED = 120;
 /** The stages that the exchange measures, in order, and the event that ends each. */

@@ -2,10 +2,10 @@
 import { $, clock, emit, exact, fill, grouped, h, on, svgImage, trimmed } from './base.js';
 import { concerns, hitDetails, hitsOf } from './faults.js';
 import { STAGES, micros } from './latency.js';
-import { instrument } from './market.js';
 import { percentOf, sentValue, titleOf, typeOf } from './order-text.js';
 import { BLANK, find, isOpen, listOf } from './orders.js';
-import { S, accountCall, admin, now } from './net.js';
+import { accountCall, admin } from './net.js';
+import { S, instrument, now } from './state.js';
 
 const QUEUE = { width: 440, height: 72 };
 

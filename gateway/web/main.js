@@ -11,7 +11,7 @@ import './life.js';
 import { openSymbols, step } from './market.js';
 import { buildOrders } from './order-table.js';
 import { cancelAll } from './orders.js';
-import { S, connect, forgetToken, health, isSafe, watch } from './net.js';
+import { connect, forgetToken, health, isSafe, watch } from './net.js';
 import { siteNotice } from './standby.js';
 import './performance.js';
 import './price-move.js';
@@ -21,6 +21,7 @@ import { openRequests } from './requests.js';
 import { focusSearch } from './symbol-search.js';
 import { focusTicket, openTicket } from './ticket.js';
 import { openVenues } from './venues.js';
+import { S } from './state.js';
 
 const VIEWS = ['trade', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests'];
 /** The number of orders in the Trade view. The Orders view shows all that are kept. */
@@ -286,7 +287,7 @@ draw(drawHealth);
 /** Loads the symbols, and retries until it succeeds: every panel needs them. */
 async function begin() {
   try {
-    await openSymbols();
+    await openSymbols(async (contracts) => (await import('./futures.js')).openFutures(contracts));
   } catch {
     setTimeout(begin, 500);
   }

@@ -9,28 +9,16 @@ import {
   grouped,
   h,
   on,
-  placesOf,
   set,
   setAttr,
   signed,
   size,
 } from './base.js';
-import { S, admin, get } from './net.js';
+import { admin, get } from './net.js';
+import { M, S, filtersOf, instrument, polledSymbols } from './state.js';
 
 const TRADES_KEPT = 60;
 const ROW = 21;
-
-export const M = {
-  /** @type {Book | null} */
-  book: null,
-  /** @type {Trade[]} the newest first */
-  trades: [],
-  /** @type {Trade[]} `trades` as of `last` */
-  shownTrades: [],
-  last: '',
-  /** @type {Map<string, Ticker>} */
-  tickers: new Map(),
-};
 
 /** The range of trade ids that should have arrived for the symbol, and those that are missing. */
 export const seen = { first: 0, last: 0, late: /** @type {Set<number>} */ (new Set()), lost: 0 };
@@ -53,29 +41,13 @@ function recordTradeId(id) {
   seen.last = id;
 }
 
-/** @returns {Instrument} */
-export const instrument = (symbol = S.symbol) =>
-  S.instruments.get(symbol) ?? { symbol, base: symbol, quote: '', ...filtersOf([]), status: 'TRADING' };
-
-/** The fields of an instrument that follow from its filters. @param {any[]} list as in exchangeInfo */
-export function filtersOf(list) {
-  const filters = Object.fromEntries(list.map((it) => [it.filterType, it]));
-  return {
-    filters,
-    price: placesOf(filters.PRICE_FILTER?.tickSize ?? '0.01'),
-    quantity: placesOf(filters.LOT_SIZE?.stepSize ?? '0.00001'),
-  };
-}
-
-/** Resolves when `S.instruments` is filled. */
-export const symbolsLoaded = new Promise((resolve) => on('symbol', resolve));
-
 // ---- Symbol tabs
 
 /** @type {Map<string, { button: HTMLElement, last: HTMLElement, change: HTMLElement }>} */
 const tabs = new Map();
 
-export async function openSymbols() {
+/** @param {(contracts: Contract[]) => Promise<void>} addContracts */
+export async function openSymbols(addContracts) {
   const [{ symbols }, tickers, contracts] = await Promise.all([
     get('/api/v3/exchangeInfo'),
     // A node that is not current rejects this.
@@ -91,7 +63,7 @@ export async function openSymbols() {
       status: it.status,
     });
   }
-  if (contracts.length) await (await import('./futures.js')).openFutures(contracts);
+  if (contracts.length) await addContracts(contracts);
   for (const { symbol, base, quote, contract } of S.instruments.values()) {
     const last = h('span', { class: 'num' }, '\u2013');
     const change = h('span', { class: 'num dim' });
@@ -197,16 +169,6 @@ function storeTickers(tickers) {
   }
   draw(drawPrice);
 }
-
-/**
- * The contracts or spot symbols whose tickers are polled, the selected one first. A request for all tickers has a
- * high weight, which would use up the rate limit of the bots on the same address.
- * @param {boolean} isContract
- */
-export const polledSymbols = (isContract) =>
-  [...new Set([S.symbol, ...S.instruments.keys()])]
-    .filter((it) => S.instruments.has(it) && Boolean(instrument(it).contract) === isContract)
-    .slice(0, isContract ? 4 : 20);
 
 export async function loadTickers() {
   const symbols = polledSymbols(false);

@@ -1,5 +1,6 @@
 // The connection to the exchange: two WebSockets and REST to one node, with failover to the next node.
 import { emit, on, parseJson } from './base.js';
+import { S, now } from './state.js';
 
 /** After this long without a response, the displayed data counts as stale. */
 const STALE_MS = 3500;
@@ -7,47 +8,6 @@ const WAIT_MS = { first: 100, most: 1000 };
 const ROUND_TRIPS = 120;
 /** The minimum time between subscription changes. The exchange disconnects clients that are faster. */
 const RESUBSCRIBE_MS = 700;
-
-/** State shared by all panels. */
-export const S = {
-  /** Most exchanges list BTCUSDT, so its book can load before the list of symbols does. A contract must wait. */
-  symbol: sessionStorage.getItem('contract') ? '' : (sessionStorage.getItem('symbol') ?? 'BTCUSDT'),
-  /** The chart's candle interval. */
-  interval: sessionStorage.getItem('interval') ?? '1m',
-  /** @type {Map<string, Instrument>} */
-  instruments: new Map(),
-  /** The operator's token. Without one the web UI is read-only. */
-  token: /** @type {string | null} */ (null),
-  /** The token belongs to an earlier run of the exchange. */
-  isTokenExpired: false,
-  /** The exchange accepts no operator from this address, as behind a container's published port. */
-  isRemoteRejected: false,
-  account: sessionStorage.getItem('account') ?? 'demo-a',
-  /** The names of all accounts, for the operator. */
-  accounts: /** @type {string[]} */ ([]),
-  isOperator: false,
-  isLive: false,
-  isFrozen: false,
-  /** Market data is polled instead of streamed (polling.js). */
-  isPolling: false,
-  lostAt: 0,
-  respondedAt: 0,
-  /** @type {number[]} milliseconds */
-  roundTrips: [],
-  /** @type {State | null} */
-  state: null,
-  /** The time from which orders have latency traces; 0 if they have none. */
-  measuredSince: 0,
-  /** How far the exchange's clock is ahead of ours. */
-  ahead: 0,
-  /** The origin of the node that receives our requests. */
-  base: location.origin,
-  /** Takes over the requests about contracts, once futures.js is loaded. @type {Futures | null} */
-  futures: null,
-};
-
-/** The exchange's time. */
-export const now = () => Date.now() + S.ahead;
 
 /** Whether a token may be sent. Loopback traffic cannot be intercepted; other hosts need TLS. */
 export const isSafe =

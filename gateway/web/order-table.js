@@ -4,7 +4,7 @@ import { clients } from './clients.js';
 import { hitsOf } from './faults.js';
 import { amountOf, filledOf, priceOf, reasonOf, statusLabel, stopOf, titleOf, typeOf } from './order-text.js';
 import { find, isLoaded, isOpen, listOf, open, sorted } from './orders.js';
-import { S } from './net.js';
+import { S } from './state.js';
 
 /** The class, heading and text of each column. @type {[string, string, (order: Order) => string][]} */
 const COLUMNS = [

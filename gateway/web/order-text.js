@@ -1,9 +1,8 @@
 // The words and numbers that describe an order or a rejected request.
 import { exact, grouped, isDecimal, placesOf, trimmed } from './base.js';
 import { PRICES, QUANTITIES } from './filters.js';
-import { M, instrument } from './market.js';
 import { isOpen } from './orders.js';
-import { S } from './net.js';
+import { M, S, instrument } from './state.js';
 
 const STATUSES = new Map([
   ['NEW', 'Open'],

@@ -1,8 +1,8 @@
 // The orders, order lists and rejected requests of the selected account.
 import { emit, on } from './base.js';
 import { brokenFilter, reloadFilters } from './filters.js';
-import { symbolsLoaded } from './market.js';
-import { ApiError, S, accountCall, admin } from './net.js';
+import { ApiError, accountCall, admin } from './net.js';
+import { S, symbolsLoaded } from './state.js';
 
 /** The number of closed orders that are loaded for each symbol. */
 const LOADED = 60;

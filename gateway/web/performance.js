@@ -1,7 +1,7 @@
 // The profit and loss of the selected account: one figure above its balances, and all in the Orders view.
 import { $, exact, fill, grouped, h, on, set, setAttr, signed } from './base.js';
-import { instrument } from './market.js';
-import { S, admin } from './net.js';
+import { admin } from './net.js';
+import { S, instrument } from './state.js';
 
 /** The pause between two requests. After a slow one it is `SLOW_FACTOR` times what that took. */
 const PAUSE_MS = 1000;

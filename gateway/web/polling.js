@@ -4,7 +4,8 @@ import { on } from './base.js';
 import { loadBook } from './book.js';
 import { loadCandles } from './candles.js';
 import { loadTickers, loadTrades } from './market.js';
-import { S, setPolling } from './net.js';
+import { setPolling } from './net.js';
+import { S } from './state.js';
 
 /** Polling begins above this many updates of the recording in a second. */
 const UPDATES_MAX = 200;

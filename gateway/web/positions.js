@@ -1,8 +1,8 @@
 // The selected account's futures wallet, positions and conditional orders.
 import { $, draw, emit, exact, fill, grouped, h, on, set, setAttr, signed, throttle } from './base.js';
 import { contractOf, futuresCall, stored } from './futures-net.js';
-import { choose, instrument } from './market.js';
-import { S } from './net.js';
+import { choose } from './market.js';
+import { S, instrument } from './state.js';
 
 /** The responses of the futures API. */
 export const F = {

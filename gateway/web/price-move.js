@@ -1,6 +1,7 @@
 // The operator's buttons that move a generated price.
 import { $, fill, h, on, set } from './base.js';
-import { S, admin } from './net.js';
+import { admin } from './net.js';
+import { S } from './state.js';
 
 const PERCENTAGES = [-5, -1, 1, 5];
 

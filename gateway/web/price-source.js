@@ -1,7 +1,7 @@
 // The label that says where the selected symbol's prices come from.
 import { $, on, set } from './base.js';
-import { instrument } from './market.js';
-import { S, get } from './net.js';
+import { get } from './net.js';
+import { S, instrument } from './state.js';
 
 /** The symbol that the label describes. */
 let described = '';

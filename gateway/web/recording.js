@@ -1,7 +1,8 @@
 // The bar that shows and controls the clock of a recording.
 import { $, dateTime, fill, h, on, set } from './base.js';
-import { S, admin } from './net.js';
+import { admin } from './net.js';
 import { expectFastMarket } from './polling.js';
+import { S } from './state.js';
 
 const SPEEDS = ['1', '10', '60', '600', '3600', '86400', 'max'];
 

@@ -1,6 +1,7 @@
 // The Requests view: the requests of bots with their responses, and their problems.
 import { $, arrange, clock, fill, grouped, h, plural, set } from './base.js';
-import { S, admin } from './net.js';
+import { admin } from './net.js';
+import { S } from './state.js';
 
 const POLL_MS = 500;
 const ROWS_MAX = 300;

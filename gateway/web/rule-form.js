@@ -2,7 +2,7 @@
 import { loadAccounts } from './accounts.js';
 import { fill, h, on, set } from './base.js';
 import { addRule, rules } from './faults.js';
-import { S } from './net.js';
+import { S } from './state.js';
 
 /** When a rule acts. @type {Record<string, object>} */
 const WHEN = {

@@ -1,6 +1,6 @@
 // The standbys in the cluster view, and the notice of a site that takes no orders.
 import { fill, grouped, h } from './base.js';
-import { S } from './net.js';
+import { S } from './state.js';
 
 const cards = h('div', { class: 'nodes standbys' });
 const problems = h('ul', { class: 'site-problems warn' });

@@ -1,7 +1,7 @@
 // The search field of the Trade view, which filters the tabs of symbols and contracts.
 import { $, on, plural } from './base.js';
-import { choose, instrument } from './market.js';
-import { S } from './net.js';
+import { choose } from './market.js';
+import { S, instrument } from './state.js';
 
 const field = /** @type {HTMLInputElement} */ ($('search'));
 

@@ -1,9 +1,9 @@
 // The test order form. It shows the request that a bot would send, and the response.
 import { $, draw, fill, grouped, h, on, set, setAttr, trimmed } from './base.js';
-import { M, instrument } from './market.js';
 import { statusLabel } from './order-text.js';
 import { acknowledge } from './orders.js';
-import { ApiError, S, accountCall, get } from './net.js';
+import { ApiError, accountCall, get } from './net.js';
+import { M, S, instrument } from './state.js';
 
 /** The approximate notional of the default order. */
 const DEFAULT_NOTIONAL = 1000;

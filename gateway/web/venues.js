@@ -1,9 +1,9 @@
 // The venues view: order book imbalance per venue, and the consolidated book.
 import { $, draw, exact, fill, grouped, h, on, placesOf, set, setAttr, signed, size } from './base.js';
-import { instrument } from './market.js';
-import { S, get } from './net.js';
+import { get } from './net.js';
 import { addSamples, chart, clearChart, drawChart, setSamples } from './venues-chart.js';
 import { depthChart, drawDepth } from './venues-depth.js';
+import { S, instrument } from './state.js';
 
 const POLL_MS = 1000;
 const LADDER_LEVELS = 12;

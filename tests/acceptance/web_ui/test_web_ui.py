@@ -1,7 +1,9 @@
 """Checks the web UI. Pictures of each view go to the folder that OUTCRY_PAGE_PICTURES names."""
 
 import os
+import re
 import sys
+from graphlib import TopologicalSorter
 
 from support.commands import run
 from support.manual import block
@@ -10,6 +12,12 @@ from support.paths import ROOT
 
 def test_the_source_has_no_type_errors(node_modules):
     run(node_modules / ".bin/tsc", "-p", ROOT / "gateway/web")
+
+
+def test_no_scripts_import_each_other_in_a_circle():
+    scripts = (ROOT / "gateway/web").glob("*.js")
+    imports = {script.name: re.findall(r"'\./([\w-]+\.js)'", script.read_text()) for script in scripts}
+    assert list(TopologicalSorter(imports).static_order())[-1] == "main.js"
 
 
 def test_every_view_works_in_chromium(run_in_browser, binary):

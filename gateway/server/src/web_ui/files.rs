@@ -53,6 +53,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "clients.js" SCRIPT,
     "cluster.js" SCRIPT,
     "standby.js" SCRIPT,
+    "state.js" SCRIPT,
     "faults.js" SCRIPT,
     "faults-view.js" SCRIPT,
     "price-move.js" SCRIPT,
