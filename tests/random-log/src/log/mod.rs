@@ -155,6 +155,8 @@ impl RandomLog {
         };
         if self.trading_dates.is_some() {
             self.change_for_stocks(&mut step);
+            // A gap in the numbers would reject a gateway's commands for whole trading days.
+            return step;
         }
         match self.random.below(400) {
             0 => step.numbering = Numbering::Again,

@@ -9,7 +9,7 @@ const HOUR_NS: u64 = 60 * MINUTE_NS;
 
 /// The hours at which phases begin. The nights are short, so that most orders find an open market.
 const DAYS: &[&[(u32, InstrumentStatus)]] = &[
-    &[(1, OpeningAuction), (5, Trading), (19, ClosingAuction), (23, Closed)],
+    &[(0, OpeningAuction), (3, Trading), (20, ClosingAuction), (23, Closed)],
     &[
         (0, OpeningAuction),
         (3, Trading),
@@ -38,8 +38,10 @@ impl RandomLog {
         let trading_dates = Some(vec![0; shape.instruments as usize]);
         let mut log = RandomLog { trading_dates, ..RandomLog::extended(seed, shape) };
         let upgrade = SetRules { envelope: Envelope::INTERNAL, rules: RULES_VERSION };
-        let mut commands = vec![log.set_trading_days(0), upgrade.into()];
-        commands.extend((0..shape.instruments).map(|instrument| log.set_trading_days(instrument)));
+        let mut commands = vec![log.set_trading_days(0).into(), upgrade.into()];
+        for instrument in 0..shape.instruments {
+            commands.push(log.set_usual_days(instrument));
+        }
         log.setup.splice(0..0, commands.into_iter().rev().map(Step::new));
         log
     }
@@ -67,13 +69,29 @@ impl RandomLog {
                 self.now += pause;
                 return;
             }
-            Command::SetTradingCalendar(plain) if self.random.one_in(5) => {
+            Command::SetCalendar(SetCalendar { symbol, .. }) if self.random.one_in(4) => {
+                return self.restore_days_later(symbol);
+            }
+            Command::SetTradingCalendar(plain) if self.random.one_in(3) => {
+                self.restore_days_later(plain.symbol);
+                if self.random.one_in(2) {
+                    return;
+                }
                 SetTradingDays { plain: *plain, price_limit: 0 }.into()
             }
-            Command::SetCalendar(_) | Command::SetTradingCalendar(_) if !self.random.one_in(6) => {
-                self.set_trading_days(instrument)
+            Command::SetCalendar(_) | Command::SetTradingCalendar(_) => {
+                self.restore_days_later(symbol(instrument));
+                self.set_trading_days(instrument).into()
             }
-            Command::NewOrder(_) if self.random.one_in(50) => self.operator_command(instrument),
+            // The nights reject enough orders, so whatever else stops trading is rare or ends soon.
+            Command::AcknowledgeKeys(_) => self.operator_command(instrument),
+            Command::NewOrder(_)
+                if self.random.one_in(15)
+                    && let Some(ending) = self.endings.pop() =>
+            {
+                ending
+            }
+            Command::NewOrder(_) if self.random.one_in(80) => self.operator_command(instrument),
             Command::NewOrder(mut new) if self.random.one_in(2) => {
                 self.choose_time_in_force(&mut new.request);
                 new.into()
@@ -112,6 +130,7 @@ impl RandomLog {
             0 => EndTradingDay { envelope, symbol, date }.into(),
             1 => EndTradingDay { envelope, symbol: Symbol::EMPTY, date }.into(),
             2..8 => {
+                self.endings.push(SetPhase { envelope, symbol, phase: Trading }.into());
                 SetPhase { envelope, symbol, phase: self.random.pick(InstrumentStatus::ALL) }.into()
             }
             8..12 => {
@@ -130,9 +149,14 @@ impl RandomLog {
     /// Returns details that nearly always fit the order.
     fn choose_time_in_force(&mut self, request: &mut OrderRequest) -> OrderDetails {
         use TimeInForce::*;
+        let choices: &[TimeInForce] = match request.kind {
+            _ if self.random.one_in(20) => TimeInForce::ALL,
+            OrderKind::Limit => &[Gtc, Gtc, Gtc, Day, Day, Day, Gtd, Gtd, AtOpening, AtClose],
+            OrderKind::Market => &[Gtc, Gtc, Gtc, Gtc, AtOpening, AtClose],
+            _ => &[Gtc, Gtc, Day, Gtd],
+        };
         if request.time_in_force == Gtc {
-            request.time_in_force =
-                self.random.pick(&[Gtc, Gtc, Ioc, Day, Day, Gtd, AtOpening, AtClose]);
+            request.time_in_force = self.random.pick(choices);
         }
         let customer_account = text(self.random.pick(&["", "C-1", "fund/7"]));
         let mut details = OrderDetails { customer_account, ..OrderDetails::NONE };
@@ -147,10 +171,22 @@ impl RandomLog {
         details
     }
 
-    fn set_trading_days(&mut self, instrument: u32) -> Command {
+    fn restore_days_later(&mut self, changed: Symbol) {
+        let instrument = (0..self.shape.instruments).find(|&index| symbol(index) == changed);
+        let restore = self.set_usual_days(instrument.expect("the log names only its own symbols"));
+        self.endings.push(restore);
+    }
+
+    /// Trading days with limits that let most orders in.
+    fn set_usual_days(&mut self, instrument: u32) -> Command {
+        let price_limit = self.random.pick(&[0, 500_000, 10_000_000]);
+        SetTradingDays { price_limit, ..self.set_trading_days(instrument) }.into()
+    }
+
+    fn set_trading_days(&mut self, instrument: u32) -> SetTradingDays {
         let random = &mut self.random;
         let mut calendar = TradingCalendar::NONE;
-        let weekdays = random.pick(&[0b001_1111, 0b111_1111, 0b111_1111]);
+        let weekdays = random.pick(&[0b001_1111, 0b111_1111, 0b111_1111, 0b111_1111]);
         let phases = if random.one_in(2) { DAYS[0] } else { random.pick(DAYS) };
         for (entry, &(hour, status)) in calendar.entries.iter_mut().zip(phases) {
             *entry = CalendarEntry { weekdays, second: hour * 3_600, status };
@@ -177,6 +213,6 @@ impl RandomLog {
             calendar,
             enters_phase: !random.one_in(4),
         };
-        SetTradingDays { plain, price_limit }.into()
+        SetTradingDays { plain, price_limit }
     }
 }
