@@ -437,9 +437,9 @@ components:
         pY: { $ref: "#/components/schemas/Decimal" }
         eV: { type: string }
         eR: { type: string }
-        validity: { $ref: "#/components/schemas/Validity" }
-        expireDate: { $ref: "#/components/schemas/Date" }
-        shortSale: { $ref: "#/components/schemas/ShortSale" }
+        validity: { enum: [DAY, GTD, OPG, CLS] }
+        expireDate: { type: string, pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$" }
+        shortSale: { enum: [SHORT, SHORT_EXEMPT] }
         customerAccount: { type: string }
     AccountPosition:
       description: Balances that may have changed
