@@ -32,6 +32,9 @@ pub struct Exec {
     /// Kind of API key that the bot gets
     #[arg(long, value_enum, default_value = "hmac", help_heading = "Account")]
     pub key: KeyKind,
+    /// Trade 100 stocks in place of crypto pairs
+    #[arg(long, conflicts_with_all = ["data", "url"], help_heading = "Generated prices")]
+    pub stocks: bool,
     /// Symbols to generate in place of the default ones, as in ARBUSDT,ETH/BTC,DOGEUSDT.P; `default` keeps those
     #[arg(long, value_delimiter = ',', conflicts_with_all = ["data", "url"])]
     #[arg(help_heading = "Generated prices")]
@@ -104,8 +107,9 @@ pub struct Serve {
     /// Start a demo exchange: 20 pairs and 7 contracts with generated prices, and two accounts with API keys
     #[arg(long)]
     pub demo: bool,
-    /// Start a stock exchange from ./stocks.toml, which is written if it is missing: 100 stocks, trading hours and FIX
-    #[arg(long, conflicts_with_all = ["demo", "config"])]
+    /// Start a stock exchange from ./stocks.toml, which is written if it is missing: 100 stocks, trading hours and FIX.
+    /// With --demo: 100 stocks with generated prices, open around the clock
+    #[arg(long)]
     pub stocks: bool,
     #[command(flatten)]
     pub pin: Pin,
@@ -130,6 +134,9 @@ pub struct Serve {
     /// Stop when standard input is closed, for example when the parent process exits
     #[arg(long)]
     pub with_parent: bool,
+    /// Fail /readyz until this file exists. `cluster --demo` writes the keys for its nodes
+    #[arg(long, hide = true, value_name = "FILE")]
+    pub ready_after: Option<PathBuf>,
     #[command(flatten)]
     pub account: AccountFlags,
 }
@@ -161,6 +168,9 @@ pub struct RunNode {
     /// keys to demo.env
     #[arg(long)]
     pub demo: bool,
+    /// Trade 100 stocks in place of crypto pairs
+    #[arg(long, requires = "demo")]
+    pub stocks: bool,
     #[command(flatten)]
     pub pin: Pin,
     /// Write this file when the node accepts commands: {"pid":…}
@@ -212,11 +222,15 @@ pub struct Cluster {
     /// Run the demo exchange as a cluster on this machine, and restart any node that exits
     #[arg(long, required = true)]
     pub demo: bool,
+    /// Trade 100 stocks in place of crypto pairs
+    #[arg(long)]
+    pub stocks: bool,
     /// Number of nodes
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=7))]
     pub nodes: u8,
     /// Folder for the data and log files of all nodes
     #[arg(long, value_name = "DIR", default_value = "./outcry-cluster")]
+    #[arg(default_value_if("stocks", "true", "./outcry-stocks-cluster"))]
     #[arg(value_parser = path_parser())]
     pub data: PathBuf,
     /// Port of node 1, optionally with a loopback address; the other nodes use the following ports.

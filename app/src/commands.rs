@@ -250,6 +250,10 @@ fn chosen_core(local: &Local) -> Vec<usize> {
 
 /// Lets the exchange of `certify` have the symbol that the bot trades. A recording brings its own.
 pub fn add_traded_symbol(options: &mut Certify) {
+    if options.stocks {
+        let missing = options.symbol.clone().filter(|symbol| !options.symbols.contains(symbol));
+        return options.symbols.extend(missing);
+    }
     let traded = options.symbol.as_deref().and_then(|symbol| Pair::parse(symbol).ok());
     let has_files = !options.market.is_empty() && !is_generated(&options.market);
     if let Some(mut pair) = traded.filter(|_| !has_files) {

@@ -48,8 +48,8 @@ impl Contact {
         let folder = has_folder.then_some(config.local.data_directory.as_path());
         if names_address(settings, &config) {
             let contact = Contact::at_address(&config.local, folder)?;
-            if config.local.admin_token.is_none() && has_address_in_file(&config) {
-                contact.check_is_of(&Exchange::at(&config.local.data_directory))?;
+            if config.local.admin_token.is_none() && has_folder {
+                contact.check_is_named(settings, &config)?;
             }
             return Ok(contact);
         }
@@ -105,7 +105,13 @@ impl Contact {
 
     fn at_address(settings: &Local, folder: Option<&Path>) -> Result<Contact> {
         let base = base_of(&reachable(settings.listen).to_string(), settings);
-        let mut local = running_at(&base);
+        let has_stated_token = |(_, variables): &(Exchange, Variables)| {
+            settings
+                .admin_token
+                .as_deref()
+                .is_none_or(|token| variables.get("ADMIN_TOKEN") == Some(token))
+        };
+        let mut local = running_at(&base).filter(has_stated_token);
         if let Some(exchange) = folder.map(Exchange::at).filter(|_| settings.admin_token.is_none())
             && local.is_none()
         {
@@ -124,13 +130,26 @@ impl Contact {
         Ok(Contact { bases: vec![base], nodes, token, local })
     }
 
-    /// Errors: another exchange has taken the address of this one, and its token would be accepted there.
-    fn check_is_of(&self, named: &Exchange) -> Result<()> {
-        let Some((found, _)) = self.local.as_ref().filter(|_| named.has_log()) else {
-            return Ok(());
-        };
+    /// Errors: the token is that of an exchange which has only the address in common with the named one.
+    fn check_is_named(&self, settings: &Settings, config: &Config) -> Result<()> {
+        let Some((found, _)) = &self.local else { return Ok(()) };
+        let data = &config.local.data_directory;
+        let file = settings
+            .config
+            .as_ref()
+            .filter(|_| settings.data.is_none())
+            .and_then(|file| file.canonicalize().ok());
+        let has_same_file = file.is_some() && found.start.config == file;
+        // A relative data folder is usually beside its file, wherever this command runs.
+        let beside_file =
+            file.as_deref().and_then(Path::parent).map(|folder| Exchange::at(&folder.join(data)));
+        let named = beside_file
+            .filter(|beside| beside.has_log() && !has_same_file)
+            .unwrap_or_else(|| Exchange::at(data));
+        // Several sites may share a file, each with its own `--data` or `--listen`.
+        let is_site_of_file = has_same_file && !(named.has_log() && has_address_in_file(config));
         ensure!(
-            found.is_same(named),
+            found.is_same(&named) || is_site_of_file,
             "the configuration names the exchange in {}, but another one has its address; for that one, use {}",
             named.folder.display(),
             data_flag(&found.folder)

@@ -103,6 +103,7 @@ fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     ];
     command.args(own.iter().chain(&settings.set).flat_map(|it| ["--set", it]));
     command.args(settings.config.iter().flat_map(|it| [Path::new("--config"), it]));
+    command.args(options.stocks.then_some("--stocks"));
     command.args(options.account.flags()).args(options.prices.flags());
     command.args(options.symbols.iter().map(|symbol| format!("--symbols={symbol}")));
     let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;

@@ -16,6 +16,10 @@ pub(crate) struct StartRecord {
     /// The setting `data.private`.
     pub(crate) is_private: bool,
     pub(crate) is_standby: bool,
+    /// Another site has taken over.
+    pub(crate) is_fenced: bool,
+    /// Its configuration file, as a canonical path.
+    pub(crate) config: Option<PathBuf>,
 }
 
 impl StartRecord {
@@ -27,6 +31,8 @@ impl StartRecord {
             working_folder: record["workingFolder"].as_str().map(PathBuf::from),
             is_private: record["isPrivate"] == true,
             is_standby: record["isStandby"] == true,
+            is_fenced: record["isFenced"] == true,
+            config: record["config"].as_str().map(PathBuf::from),
         }
     }
 
@@ -35,6 +41,8 @@ impl StartRecord {
             "workingFolder": self.working_folder.as_deref().and_then(Path::to_str),
             "isPrivate": self.is_private,
             "isStandby": self.is_standby,
+            "isFenced": self.is_fenced,
+            "config": self.config.as_deref().and_then(Path::to_str),
         });
         let path = data.join(NAME);
         Replacement::of(&path)

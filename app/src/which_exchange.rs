@@ -129,7 +129,7 @@ fn fitting_running(running: Vec<Exchange>, purpose: Purpose) -> Vec<Exchange> {
 /// Keeps those with this role, unless there is none.
 fn with_role(mut exchanges: Vec<Exchange>, role: Role) -> Vec<Exchange> {
     let has_role = |exchange: &Exchange| match role {
-        Role::Primary => !exchange.start.is_standby,
+        Role::Primary => !exchange.start.is_standby && !exchange.start.is_fenced,
         Role::Cluster => exchange.cluster.is_some(),
         Role::Standby => exchange.start.is_standby,
     };

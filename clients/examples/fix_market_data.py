@@ -49,7 +49,7 @@ def main() -> None:
     logging.disable(logging.INFO)
     os.environ["SSL_CERT_FILE"] = os.environ["CA_FILE"]
     # The demo's own bots trade this symbol.
-    symbol = sys.argv[1] if len(sys.argv) > 1 else "BTCUSDT"
+    symbol = sys.argv[1] if len(sys.argv) > 1 else os.environ.get("BUSY_SYMBOL") or os.environ["SYMBOL"]
     session = create_market_data_session(
         api_key=os.environ["KEY_ED"],
         private_key=load_pem_private_key(Path(os.environ["PEM_ED"]).read_bytes(), None),

@@ -19,10 +19,13 @@ exchange.urls["api"] = {name: os.environ["BASE_HTTP"] + "/" + url.split("/", 3)[
 exchange.get_exceptions_by_url = lambda url, table: exchange.exceptions["spot"].get(table, {})
 now = clock(action="step")["time"]
 exchange.nonce = lambda: now
+exchange.load_markets()
+market = exchange.market(os.environ.get("BUSY_SYMBOL") or os.environ.get("SYMBOL", "BTCUSDT"))
+symbol, amount = market["symbol"], max(0.01, market["limits"]["amount"]["min"])
 
 for minute in range(10):
-    bid = exchange.fetch_order_book("BTC/USDT")["bids"][0][0]
+    bid = exchange.fetch_order_book(symbol)["bids"][0][0]
     # Without an id ccxt would generate a random one, and each log would differ.
-    exchange.create_order("BTC/USDT", "limit", "buy", 0.01, bid, {"clientOrderId": f"bid-{minute}"})
+    exchange.create_order(symbol, "limit", "buy", amount, bid, {"clientOrderId": f"bid-{minute}"})
     now = clock(action="run", until=now + 60_000)["time"]
-print("first fill:", exchange.fetch_my_trades("BTC/USDT")[0]["datetime"])
+print("first fill:", exchange.fetch_my_trades(symbol)[0]["datetime"])

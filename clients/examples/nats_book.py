@@ -11,7 +11,7 @@ from urllib.request import urlopen
 import nats
 from nats.js.api import ConsumerConfig, DeliverPolicy
 
-SYMBOL = "BTCUSDT"
+SYMBOL = os.environ.get("BUSY_SYMBOL") or os.environ.get("SYMBOL", "BTCUSDT")
 EQUAL_BOOKS = 2
 Side = dict[str, str]
 

@@ -13,6 +13,8 @@ from typing import Any
 from urllib.parse import urlencode
 from urllib.request import Request, urlopen
 
+QUANTITY = "0.001" if os.environ["SYMBOL"].startswith("BTC") else "1"
+
 
 def call(method: str, route: str, **parameters: Any) -> Any:
     query = urlencode({"symbol": os.environ["SYMBOL"], **parameters, "timestamp": int(time.time() * 1000)})
@@ -23,7 +25,7 @@ def call(method: str, route: str, **parameters: Any) -> Any:
 
 
 def buy(price: float) -> Any:
-    return call("POST", "order", side="BUY", type="LIMIT", timeInForce="GTC", quantity="0.001", price=f"{price:.2f}")
+    return call("POST", "order", side="BUY", type="LIMIT", timeInForce="GTC", quantity=QUANTITY, price=f"{price:.2f}")
 
 
 def quote() -> None:

@@ -15,7 +15,7 @@ import urllib.parse
 import urllib.request
 from decimal import Decimal
 
-SYMBOL = "BTCUSDT"
+SYMBOL = os.environ.get("BUSY_SYMBOL") or os.environ.get("SYMBOL", "BTCUSDT")
 ERROR, DEPTH, NEW_ORDER_ACK, CANCEL_ORDER = 100, 200, 300, 305
 
 

@@ -16,10 +16,9 @@ from typing import Any
 
 from websockets.sync.client import ClientConnection, connect
 
-SYMBOL = "BTCUSDT"
-QUANTITY = Decimal("0.002")
+SYMBOL = os.environ.get("BUSY_SYMBOL") or os.environ.get("SYMBOL", "BTCUSDT")
+QUANTITY_MIN = Decimal("0.002")
 MARKUP = Decimal("1.02")
-TICK_SIZE = Decimal("0.01")
 TIMEOUT_SECONDS = 30
 
 
@@ -74,17 +73,22 @@ def main() -> None:
         session.log_on(os.environ["KEY_A"], os.environ["SECRET_A"])
         session.request("userDataStream.subscribe")
 
+        [listing] = session.request("exchangeInfo", symbol=SYMBOL)["symbols"]
+        filters = {rule["filterType"]: rule for rule in listing["filters"]}
+        tick = Decimal(filters["PRICE_FILTER"]["tickSize"])
+        quantity = max(QUANTITY_MIN, 2 * Decimal(filters["LOT_SIZE"]["minQty"]))
+
         # A new demo's book is empty until its bots have placed their orders.
         deadline = time.monotonic() + TIMEOUT_SECONDS
-        while sum(Decimal(size) for _, size in session.request("depth", symbol=SYMBOL)["asks"]) < QUANTITY:
+        while sum(Decimal(size) for _, size in session.request("depth", symbol=SYMBOL)["asks"]) < quantity:
             if time.monotonic() > deadline:
                 raise SystemExit(f"nobody sells {SYMBOL}")
             time.sleep(0.2)
 
-        bought = session.trade("order.place", side="BUY", type="MARKET", quantity=QUANTITY)
-        price = (Decimal(bought["L"]) * MARKUP).quantize(TICK_SIZE)
+        bought = session.trade("order.place", side="BUY", type="MARKET", quantity=quantity)
+        price = Decimal(bought["L"]) * MARKUP // tick * tick
         offer = session.trade(
-            "order.place", side="SELL", type="LIMIT", timeInForce="GTC", quantity=QUANTITY / 2, price=price
+            "order.place", side="SELL", type="LIMIT", timeInForce="GTC", quantity=quantity / 2, price=price
         )
         session.trade("order.cancel", orderId=offer["i"])
 

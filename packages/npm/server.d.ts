@@ -9,6 +9,10 @@ export type ExchangeOptions = {
      */
     bots?: boolean;
     /**
+     * list stocks in place of crypto pairs
+     */
+    stocks?: boolean;
+    /**
      * values for `outcry serve --set`
      */
     settings?: string[];

@@ -20,6 +20,7 @@ import { checkNames, configuration } from './venue.js';
 /**
  * @typedef {object} ExchangeOptions
  * @property {boolean} [bots] run the demo's bots
+ * @property {boolean} [stocks] list stocks in place of crypto pairs
  * @property {string[]} [settings] values for `outcry serve --set`
  * @property {string} [program] the path of the binary
  * @property {import('./venue.js').Symbols} [symbols] as in `{ 'SOL/USDT': { price: 150 } }`
@@ -35,6 +36,7 @@ import { checkNames, configuration } from './venue.js';
 
 const OPTIONS = ['bots', 'settings', 'program', 'symbols', 'fees', 'rateLimits', 'config', 'shared', 'funds'];
 const COUNTERPARTY_BALANCE = 10_000_000_000;
+const STOCK_FUNDS = { STK001: 1000, STK002: 1000, STK003: 1000, USD: 1_000_000 };
 /** In a recorded market, an account has this much of each quote asset by default, and nothing else. */
 const RECORDING_FUNDS = 10_000;
 
@@ -299,7 +301,7 @@ export class Server extends Running {
    * @returns {Promise<Server>}
    */
   static async start(options = {}) {
-    checkNames('Server.start()', options, [...OPTIONS, 'tls', 'itch', 'market', 'futures', ...FLAGS]);
+    checkNames('Server.start()', options, [...OPTIONS, 'stocks', 'tls', 'itch', 'market', 'futures', ...FLAGS]);
     const { bots, settings = [], program = binary(), symbols = {}, fees = {}, rateLimits, config } = options;
     const toml = configuration(symbols, fees, typeof rateLimits === 'object' ? rateLimits : {});
     if (config !== undefined && toml) {
@@ -308,13 +310,14 @@ export class Server extends Running {
     const enforced = rateLimits ? ['server.rate_limits=true'] : [];
     const args = [...SETTINGS, ...enforced, ...settings].flatMap((it) => ['--set', it]);
     args.push(...(bots ? [] : ['--no-bots']), ...(config === undefined ? [] : ['--config', resolve(config)]));
+    if (options.stocks) args.push('--stocks');
     const process = new Process(program, [...args, ...recordingArguments(options)], toml, new Extras(options));
     try {
       const { http, token } = await process.start(0);
       const server = new Server(http, token, process);
       server._isShared = options.shared ?? false;
       server.#isRecorded = options.market !== undefined;
-      server._funds = options.funds ?? (await server.#defaultFunds());
+      server._funds = options.funds ?? (await server.#defaultFunds(options.stocks));
       return server;
     } catch (error) {
       await process.remove();
@@ -324,8 +327,8 @@ export class Server extends Running {
   }
 
   /** Holdings of the base asset would add their own profit to the bot's. */
-  async #defaultFunds() {
-    if (!this.#isRecorded) return FUNDS;
+  async #defaultFunds(hasStocks = false) {
+    if (!this.#isRecorded) return hasStocks ? STOCK_FUNDS : FUNDS;
     const recorded = await this._recordedSymbols();
     /** @type {{ symbols: { symbol: string, quoteAsset: string }[] }} */
     const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', {});

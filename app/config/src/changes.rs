@@ -68,8 +68,11 @@ impl<'a> Changes<'a> {
         venue.accounts.iter_mut().try_for_each(|it| self.account(it))?;
         venue.risk.iter_mut().try_for_each(|it| self.risk(it))?;
         venue.fees.iter_mut().try_for_each(|it| self.fees(it))?;
-        let keys = venue.keys.iter().filter_map(|it| self.key(it).transpose());
-        venue.keys = keys.collect::<Result<_>>()?;
+        for configured in std::mem::take(&mut venue.keys) {
+            for key in configured.complete(self.sealer, self.state)? {
+                venue.keys.extend(self.key(&key)?);
+            }
+        }
         Ok(config)
     }
 
@@ -211,7 +214,6 @@ impl<'a> Changes<'a> {
 
     /// `None` if the key is left as it is.
     fn key(&mut self, wanted: &Key) -> Result<Option<Key>> {
-        let wanted = &wanted.with_secret(self.sealer)?;
         let (item, current) = (Item::Key(wanted.key), self.state.keys.get(&wanted.key));
         let Some(file) = &wanted.settings else {
             // Every release has removed such a key at each start.

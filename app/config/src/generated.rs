@@ -1,6 +1,7 @@
 //! The key `generated` of an instrument or a contract (docs/concepts/generated-market.md).
 
 use cli_support::rate;
+use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, SCALE};
 
 use super::reader::{Item, Result, Section};
@@ -26,6 +27,14 @@ pub struct Generated {
     pub volatility: u64,
     pub trend: i64,
     pub has_book: bool,
+    pub is_stock: bool,
+}
+
+impl Generated {
+    /// The seed of its model, without a series.
+    pub fn model_seed(&self) -> u64 {
+        u64::from(self.seed) | if self.is_stock { PriceModel::STOCK } else { 0 }
+    }
 }
 
 impl Prices {
@@ -40,10 +49,11 @@ impl Prices {
 pub(super) fn read(
     section: &mut Section<'_, '_>,
     definition: &InstrumentDefinition,
+    is_stock: bool,
 ) -> Result<Prices> {
     let Some(item) = section.take(KEY) else { return Ok(Prices::NotGiven) };
     let mut generated =
-        Generated { seed: SEED_DEFAULT, volatility: SCALE, trend: 0, has_book: true };
+        Generated { seed: SEED_DEFAULT, volatility: SCALE, trend: 0, has_book: true, is_stock };
     if let Ok(mut table) = item.section() {
         generated.seed =
             table.value("seed", SEED_DEFAULT, "7", |item| item.integer(0, u32::MAX))?;

@@ -33,6 +33,15 @@ pub struct Instrument {
 }
 
 impl Instrument {
+    pub fn has_trading_days(&self) -> bool {
+        self.calendar.as_ref().is_some_and(|schedule| schedule.has_trading_days)
+    }
+
+    /// Whether its symbol is that of one asset, and not of a pair.
+    pub fn is_stock(&self) -> bool {
+        self.definition.symbol.as_str() == self.definition.base.as_str()
+    }
+
     /// A spot symbol that has only its definition.
     pub fn new(definition: InstrumentDefinition, source: Source) -> Instrument {
         Instrument {
@@ -98,7 +107,8 @@ fn instrument(mut section: Section<'_, '_>, symbol: Symbol, base: AssetName) -> 
         section.take("trading").map(|item| rules::trading(item.section()?)).transpose()?;
     let calendar = section.take("calendar").map(|item| calendar::read(&item)).transpose()?;
     let history_seed = history::seed(&mut section, &definition)?;
-    let prices = generated::read(&mut section, &definition)?;
+    let is_stock = calendar.as_ref().is_some_and(|schedule| schedule.has_trading_days);
+    let prices = generated::read(&mut section, &definition, is_stock)?;
     section.finish()?;
     Ok(Instrument {
         // With a calendar, the calendar controls the status from then on.

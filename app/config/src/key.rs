@@ -30,6 +30,12 @@ pub fn generated_secret(key: &ApiKey, sealer: &Sealer) -> anyhow::Result<String>
     Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
+/// The API key for a name with `generate_key`, which is derived in the same way.
+pub(crate) fn generated_key(name: &ApiKey, sealer: &Sealer) -> anyhow::Result<ApiKey> {
+    let bytes: [u8; 32] = sealer.digest(&[b"generated key", name.as_bytes()])?;
+    Ok(ApiKey::new(&protocol::hex::encode(&bytes))?)
+}
+
 pub(crate) const PUBLIC_KEY_ALLOWED: &str = "the public key as PEM (-----BEGIN PUBLIC KEY-----) or as base64 of its DER (SPKI): Ed25519, \
      or RSA of 2048 to 4096 bits";
 

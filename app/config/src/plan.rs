@@ -22,6 +22,7 @@ use protocol::command::*;
 use protocol::event::TransferExecuted;
 use protocol::futures::{ContractDefinition, DefineContract};
 use protocol::instrument::{AssetName, Symbol};
+use protocol::price_model::PriceModel;
 use protocol::{
     Amount, Bytes, Command, Envelope, FeeScope, InstrumentDefinition, KeyKind, OrderKind,
     RateLimitKind, StpMode, TransferDirection,
@@ -359,7 +360,10 @@ impl<'p> Planner<'p> {
     fn history(&mut self, wanted: &Instrument, seed: u32) {
         let symbol = wanted.definition.symbol;
         if !self.state.instruments.contains_key(&symbol) && wanted.prices.generated().is_none() {
-            let history = history::of(&wanted.definition, seed);
+            let mut history = history::of(&wanted.definition, seed);
+            if wanted.has_trading_days() {
+                history.seed |= PriceModel::STOCK;
+            }
             let text = format!("+ synthetic history of {symbol} from seed {seed}");
             self.propose(SetSyntheticHistory { envelope: ENVELOPE, symbol, history }, text);
         }
@@ -418,10 +422,13 @@ impl<'p> Planner<'p> {
     }
 
     fn key(&mut self, wanted: &Key) {
-        let Key { key, account, settings, source } = &match wanted.with_secret(self.sealer) {
-            Ok(complete) => complete,
-            Err(error) => return self.conflict(&wanted.source, format!("{error:#}"), ""),
-        };
+        match wanted.complete(self.sealer, self.state) {
+            Ok(keys) => keys.iter().for_each(|key| self.complete_key(key)),
+            Err(error) => self.conflict(&wanted.source, format!("{error:#}"), ""),
+        }
+    }
+
+    fn complete_key(&mut self, Key { key, account, settings, source, .. }: &Key) {
         let current = self.state.keys.get(key);
         let Some(settings) = settings else {
             if current.is_some() {
@@ -702,6 +709,7 @@ fn key_text(account: &AccountName, kind: KeyKind, permissions: u8) -> String {
         (key_permission::TRADE, "TRADE"),
         (key_permission::USER_DATA, "USER_DATA"),
         (key_permission::UNLIMITED, "UNLIMITED"),
+        (key_permission::SIGNED_ONLY, "SIGNED_ONLY"),
     ];
     format!("of account {account} {kind} {}", bit_names(permissions, NAMES))
 }

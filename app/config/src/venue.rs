@@ -2,7 +2,9 @@
 
 use super::fee_values::{is_quote_asset, rates};
 pub use super::instrument_table::Instrument;
-use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, generated_secret, public_key};
+use super::key::{
+    Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, generated_key, generated_secret, public_key,
+};
 use super::mirror::{self, Mirror};
 use super::reader::{Item, Names, Result, Section};
 use super::source::{ConfigError, Source, did_you_mean};
@@ -11,6 +13,7 @@ use crate::import::import_response;
 use gateway_core::exchange_info::quoted;
 use gateway_core::exchange_info::shape::{Kind, Word};
 use node::seal::{Sealer, Secret};
+use node::venue::VenueState;
 use node::venue::{RateLimitId, Rates};
 use protocol::command::{
     AccountName, ApiKey, RiskLimits, TransferId, VenueLimits, account_permission, key_permission,
@@ -67,6 +70,8 @@ pub struct Key {
     pub account: AccountName,
     /// `None` removes the key.
     pub settings: Option<KeySettings>,
+    /// `key` is only a name, and the API key is generated from it.
+    pub is_generated: bool,
     pub source: Source,
 }
 
@@ -78,16 +83,30 @@ pub struct KeySettings {
 }
 
 impl Key {
-    /// This key with its secret, if that is to be generated.
-    pub(crate) fn with_secret(&self, sealer: &Sealer) -> anyhow::Result<Key> {
-        let mut key = self.clone();
-        if let Some(settings) = &mut key.settings
+    /// The API key that clients get.
+    pub fn for_clients(&self, sealer: &Sealer) -> anyhow::Result<ApiKey> {
+        if self.is_generated { generated_key(&self.key, sealer) } else { Ok(self.key) }
+    }
+
+    /// The keys that this one stands for, with all that is to be generated. The name of a generated key stays valid in
+    /// signed requests.
+    pub(crate) fn complete(&self, sealer: &Sealer, state: &VenueState) -> anyhow::Result<Vec<Key>> {
+        let mut named = Key { is_generated: false, ..self.clone() };
+        if let Some(settings) = &mut named.settings
             && settings.material == Material::GeneratedSecret
         {
             let secret = generated_secret(&self.key, sealer)?;
             settings.material = Material::Secret(Secret::new(secret.into_bytes()));
         }
-        Ok(key)
+        let generated = Key { key: generated_key(&self.key, sealer)?, ..named.clone() };
+        match &mut named.settings {
+            Some(settings) if self.is_generated => {
+                settings.permissions |= key_permission::SIGNED_ONLY
+            }
+            None if state.keys.contains_key(&generated.key) => {}
+            _ => return Ok(vec![named]),
+        }
+        Ok(vec![generated, named])
     }
 }
 
@@ -571,8 +590,19 @@ impl VenueReader<'_> {
             true => None,
             false => Some(self.key_settings(&mut section)?),
         };
+        let mut is_generated = false;
+        if let Some(item) = section.take("generate_key") {
+            is_generated = item.noted(Item::flag)?;
+            if is_generated
+                && settings
+                    .as_ref()
+                    .is_some_and(|given| given.material != Material::GeneratedSecret)
+            {
+                return Err(item.error("`generate_key` without `generate_secret`", "both"));
+            }
+        }
         section.finish()?;
-        self.venue.keys.push(Key { key, account, settings, source });
+        self.venue.keys.push(Key { key, account, settings, is_generated, source });
         Ok(())
     }
 

@@ -69,6 +69,9 @@ pub struct Backtest {
     pub isolation: Isolation,
     #[command(flatten)]
     pub container: ImageFlags,
+    /// With `generated`: trade stocks with New York's hours, in place of crypto pairs
+    #[arg(long, conflicts_with = "futures", help_heading = "Symbols")]
+    pub stocks: bool,
     #[command(flatten)]
     pub markets: Markets,
     /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, KEY_A, SECRET_A, ADMIN_TOKEN and SYMBOL

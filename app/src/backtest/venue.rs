@@ -50,6 +50,7 @@ pub(super) fn start(
             set,
         },
         demo: true,
+        stocks: options.stocks,
         no_bots: true,
         listen: Some(options.listen.clone().unwrap_or_else(|| "127.0.0.1:0".to_owned())),
         seed: options.seed,

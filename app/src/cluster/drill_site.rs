@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
+use config::Instrument;
 use drill::{
     ClusterClient, DrillCluster, FakeClock, Feed, InterruptCheck, Layout, Links, ManagedCluster,
     NodeAction, traders_on,
@@ -17,9 +18,10 @@ use generator::PricePath;
 use load::LoadSymbol;
 use load::fix_client::FixAddress;
 use markets::demo::DemoMarket;
+use markets::demo_stocks::DemoStocks;
 use markets::price_models::first_model;
 use node::{NodeFile, runtime_folder};
-use protocol::{Price, Quantity, Stamp};
+use protocol::{InstrumentDefinition, Quantity, SECOND_NS, Stamp};
 use sdk::cluster::copy_secret;
 use sdk::{Credentials, ReservedPort, Signal};
 
@@ -33,6 +35,8 @@ use super::standby_ports::StandbyPorts;
 use super::venue::Venue;
 use crate::serve::bots::Bots;
 
+const CONFIG_BYTES_MAX: u64 = 64 << 20;
+
 struct LocalSite {
     bots: Option<Bots>,
     // Fields drop in order: the nodes must stop before their links do.
@@ -40,10 +44,11 @@ struct LocalSite {
     links: Links,
     standby_ports: Option<StandbyPorts>,
     contacts: ClusterClient,
-    mirrored: Vec<(String, String)>,
+    bot_symbols: Vec<(String, String)>,
     shared: PathBuf,
-    /// Of the symbols that the traders use.
-    base_assets: Vec<String>,
+    /// The symbols that the traders use.
+    traded: Vec<InstrumentDefinition>,
+    has_contracts: bool,
 }
 
 /// Starts the nodes of a drill.
@@ -62,15 +67,15 @@ pub fn start_drill_site(
         mirrors: flags,
         ..
     } = layout;
-    let mut venue = Venue::demo()?;
+    let (mut venue, mut traded) = venue_of(&layout)?;
     let mirrored = flags.first().map(mirrors::instruments).transpose()?.unwrap_or_default();
     venue.make_room_for(&mirrored);
-    let mut base_assets = vec!["BTC".to_owned()];
-    for base in (1..layout.symbols).map(|number| format!("COIN{number}")) {
-        venue.add_symbol_like_btc(&base)?;
-        base_assets.push(base);
-    }
-    let assets = Vec::from_iter(base_assets.iter().map(String::as_str).chain(["USDT"]));
+    let bot_symbols = mirrored.iter().chain(&traded).map(symbol_and_base).collect();
+    traded.truncate(layout.symbols);
+    let traded = Vec::from_iter(traded.iter().map(|instrument| instrument.definition));
+    let assets = Vec::from_iter(
+        traded.iter().flat_map(|traded| [traded.base.as_str(), traded.quote.as_str()]),
+    );
     // The checks of the feed and of FIX each have an account of their own.
     for trader in 0..traders_on(count) + usize::from(has_feed) + usize::from(has_fix) {
         venue.add_account(&account(trader), &assets)?;
@@ -108,13 +113,6 @@ pub fn start_drill_site(
         standby.wait_until_ready(may_wait)?;
         nodes.all.push(standby);
     }
-    let names = |it: &config::Instrument| {
-        (
-            it.contract.map_or(it.definition.symbol, |terms| terms.name).to_string(),
-            it.definition.base.to_string(),
-        )
-    };
-    let mirrored = mirrored.iter().map(names).collect();
     let contacts = nodes.contacts();
     Ok(Box::new(LocalSite {
         bots: None,
@@ -122,10 +120,52 @@ pub fn start_drill_site(
         links,
         standby_ports,
         contacts,
-        mirrored,
+        bot_symbols,
         shared: shared.to_owned(),
-        base_assets,
+        traded,
+        has_contracts: !layout.stocks && layout.config.is_none(),
     }))
+}
+
+/// Returns the venue of a drill, and the instruments that it may trade.
+fn venue_of(layout: &Layout<'_>) -> Result<(Venue, Vec<Instrument>)> {
+    let stocks = match layout.config {
+        Some(file) => {
+            // Its errors name the line.
+            config::load(Some(file), [], &[])?;
+            DemoStocks::of_file(&cli_support::open::text(file, CONFIG_BYTES_MAX)?)?
+        }
+        None if layout.stocks => DemoStocks::shipped(&[])?,
+        None => return venue_of_pairs(layout.symbols),
+    };
+    // A day has just ended, so that none ends during the drill.
+    let stocks = stocks.around_the_clock(now_ns() / SECOND_NS - 60);
+    let market = DemoMarket { stocks: Some(stocks), moves: true, ..DemoMarket::default() };
+    let mut venue = Venue::demo(&market)?;
+    if layout.has_market {
+        venue.add_market(&market, true)?;
+    }
+    let instruments = venue.config()?.venue.instruments;
+    Ok((venue, instruments))
+}
+
+fn venue_of_pairs(count: usize) -> Result<(Venue, Vec<Instrument>)> {
+    let mut venue = Venue::demo(&DemoMarket::default())?;
+    let added = Vec::from_iter((1..count).map(|number| format!("COIN{number}")));
+    added.iter().try_for_each(|base| venue.add_symbol_like_btc(base))?;
+    let mut pairs = venue.config()?.venue.instruments;
+    pairs.retain(|pair| {
+        pair.definition.symbol.as_str() == "BTCUSDT"
+            || added.contains(&pair.definition.base.to_string())
+    });
+    Ok((venue, pairs))
+}
+
+fn symbol_and_base(Instrument { definition, contract, .. }: &Instrument) -> (String, String) {
+    (
+        contract.map_or(definition.symbol, |terms| terms.name).to_string(),
+        definition.base.to_string(),
+    )
 }
 
 fn account(trader: usize) -> String {
@@ -172,15 +212,22 @@ impl DrillCluster for LocalSite {
     }
 
     fn symbols(&self) -> Result<Vec<LoadSymbol>> {
-        let price = Price::parse("60000").context("a price")?;
-        let tick = Price::parse("0.01").context("a tick")?;
         let quantity = Quantity::parse("0.001").context("a quantity")?;
-        let symbol = |base| LoadSymbol { symbol: format!("{base}USDT"), price, tick, quantity };
-        Ok(self.base_assets.iter().map(symbol).collect())
+        let symbol = |traded: &InstrumentDefinition| LoadSymbol {
+            symbol: traded.symbol.to_string(),
+            price: traded.reference_price,
+            tick: traded.filters.price.tick,
+            quantity: quantity.max(traded.filters.lot_size.min),
+        };
+        Ok(self.traded.iter().map(symbol).collect())
     }
 
     fn contract(&self) -> Result<String, String> {
-        Ok("LTCUSDT.P".to_owned())
+        if self.has_contracts {
+            Ok("LTCUSDT.P".to_owned())
+        } else {
+            Err("stocks have no futures".to_owned())
+        }
     }
 
     fn acts_immediately(&self) -> bool {
@@ -269,8 +316,8 @@ impl ManagedCluster for LocalSite {
         self.nodes.venue.credentials(account)
     }
 
-    fn mirrored(&self) -> &[(String, String)] {
-        &self.mirrored
+    fn bot_symbols(&self) -> &[(String, String)] {
+        &self.bot_symbols
     }
 
     fn start_together(&mut self, numbers: &[usize], may_wait: InterruptCheck<'_>) -> Result<()> {

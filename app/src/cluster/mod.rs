@@ -27,6 +27,7 @@ use cli_support::text::shell_word;
 use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
 use markets::demo::{DemoMarket, parse_pairs};
+use markets::demo_stocks::DemoStocks;
 use sdk::{ReservedPort, Rest, Signal};
 use tracing::{info, warn};
 
@@ -68,8 +69,10 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     apply_demo_defaults(&mut inherited);
     let has_tls = inherited.local.tls.mode != tls::Mode::Off;
     let mirrored = mirrors::instruments(&args.mirrors)?;
+    let stocks = args.stocks.then(|| DemoStocks::shipped(&args.symbols)).transpose()?;
     let market = DemoMarket {
-        named: parse_pairs(&args.symbols)?,
+        stocks: stocks.map(|stocks| stocks.around_the_clock(0)),
+        named: if args.stocks { Vec::new() } else { parse_pairs(&args.symbols)? },
         has_default_symbols: mirrored.is_empty(),
         prices: args.prices,
         seed: args.seed,
@@ -79,6 +82,8 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         prepare(&args.data, client_ports(args)?, (&market, &mirrored), &inherited.local)?;
     let mut arguments = mirrors::arguments(&args.mirrors);
     arguments.extend(args.feed.iter().map(|book| format!("--feed={book}")));
+    let keys_file = std::path::absolute(args.data.join(crate::discovery::DEMO_ENV))?;
+    arguments.push(format!("--ready-after={}", keys_file.display()));
     nodes.all.iter_mut().for_each(|node| node.arguments.clone_from(&arguments));
     let contacts = nodes.contacts();
     let started = nodes.start(running).and_then(|()| contacts.wait_for_all(running));
@@ -96,7 +101,8 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let mirrored_symbols =
         Vec::from_iter(mirrored.iter().map(|mirror| mirror.definition.symbol.to_string()));
     config.venue.instruments.splice(0..0, mirrored);
-    let (price, token) = (demo::reference_price(&config), nodes.venue.admin_token());
+    let example = demo::example_instrument(&config.venue);
+    let token = nodes.venue.admin_token();
     let contracts = addresses.get(leader - 1).map(|it| listed_contracts(it)).unwrap_or_default();
     let mut more = Vec::from_iter(demo::futures_variable(contracts.iter().map(String::as_str)));
     if has_tls {
@@ -107,7 +113,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     }
     more.extend(crate::serve::fix_ports::variables(&nodes.fix.addresses));
     more.extend(nodes.feed.iter().flat_map(|it| crate::itch::addresses::variables(&it.addresses)));
-    let env = demo::write_env(&args.data, &addresses, &keys, &price, token, &more)?;
+    let env = demo::write_env(&args.data, &addresses, &keys, example, token, &more)?;
     if let Some(first) = nodes.all.first() {
         banner!("{}", web_ui::link(first.port.address, &page_token));
     }
@@ -169,8 +175,11 @@ fn prepare(
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;
     let before = folder.join("node-1.toml");
-    let mut venue =
-        if before.exists() { Venue::of_file(&before)?.with_contracts()? } else { Venue::demo()? };
+    let mut venue = if before.exists() {
+        Venue::of_file(&before)?.continued(market)?
+    } else {
+        Venue::demo(market)?
+    };
     venue.add_market(market, !folder.join("node-1").exists())?;
     venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use config::contract::DEMO_WALLET;
 use config::{Config, Instrument};
 use markets::demo::{DemoMarket, VENUE};
@@ -23,8 +23,8 @@ pub(crate) struct Venue(Table);
 
 impl Venue {
     /// The demo's symbols and accounts, with keys and a token that are new.
-    pub(crate) fn demo() -> Result<Venue> {
-        let mut venue = Venue(VENUE.parse().context("the demo's venue")?);
+    pub(crate) fn demo(market: &DemoMarket) -> Result<Venue> {
+        let mut venue = Venue(market.venue()?);
         for (name, is_unlimited) in demo::USERS {
             let key = key(is_unlimited)?;
             let account = venue.accounts().find(|it| name_of(it) == Some(name));
@@ -70,8 +70,23 @@ impl Venue {
         Ok(Venue(text.parse().with_context(|| path.display().to_string())?))
     }
 
+    /// Prepares the venue of an earlier start for this one.
+    pub(crate) fn continued(self, market: &DemoMarket) -> Result<Venue> {
+        let has_stocks = self
+            .0
+            .get("instrument")
+            .and_then(|tables| tables.get(0)?.get("calendar")?.get("trading_days"))
+            .is_some();
+        let advice = if has_stocks { "add --stocks" } else { "leave --stocks out" };
+        ensure!(
+            has_stocks == market.stocks.is_some(),
+            "this folder has another market: {advice}, or name a new folder with --data"
+        );
+        if has_stocks { Ok(self) } else { self.with_contracts() }
+    }
+
     /// Adds the demo's contracts and their funds to the venue of a release that had none.
-    pub(crate) fn with_contracts(mut self) -> Result<Venue> {
+    fn with_contracts(mut self) -> Result<Venue> {
         let mut demo = Venue(VENUE.parse().context("the demo's venue")?);
         let Some(contracts) = demo.0.remove("contract") else { return Ok(self) };
         self.0.entry("contract").or_insert(contracts);
@@ -226,7 +241,7 @@ mod tests {
     fn a_node_reads_the_venue_with_its_keys_and_the_next_start_has_the_same() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("node-1.toml");
-        let mut venue = Venue::demo().unwrap();
+        let mut venue = Venue::demo(&DemoMarket::default()).unwrap();
         venue.add_account("drill-1", &["BTC", "USDT"]).unwrap();
         let listen = Table::from_iter([("listen".to_owned(), "127.0.0.1:7".into())]);
         let settings = Table::from_iter([("server".to_owned(), listen.into())]);

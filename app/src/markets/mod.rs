@@ -100,18 +100,38 @@ impl Markets {
 
     pub(crate) fn generate(
         &self,
-        seed: u64,
+        demo: &DemoMarket,
         shape: BookShape,
         config: &Config,
     ) -> Result<GeneratedRecording> {
-        let span = generated_recording::span(self.from, self.to)?;
+        let configured = generated_recording::configured_stocks(&self.read.symbols, config);
+        let mut market = DemoMarket { moves: false, ..demo.clone() };
+        let instruments = match configured.filter(|_| demo.stocks.is_none() && !self.futures) {
+            Some(stocks) => stocks,
+            None => {
+                if demo.stocks.is_none() {
+                    market.named = self.generated_pairs()?;
+                }
+                generated_recording::named(&market, self.funding_rate, config)?
+            }
+        };
+        let span = generated_recording::span(self.from, self.to, &instruments)?;
+        Ok(generated_recording::open(
+            instruments,
+            market.generated(false),
+            span,
+            self.now || self.loops,
+            shape,
+        ))
+    }
+
+    fn generated_pairs(&self) -> Result<Vec<Pair>> {
         let mut named = parse_pairs(&self.read.symbols)?;
         if named.is_empty() {
             named.extend(Pair::parse(SYMBOL_DEFAULT));
         }
         named.iter_mut().for_each(|pair| pair.is_contract |= self.futures);
-        let market = DemoMarket { named, prices: self.prices, seed, ..DemoMarket::default() };
-        generated_recording::open(&market, span, self.funding_rate, shape, config)
+        Ok(named)
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -96,6 +96,7 @@ pub(super) fn flags(args: &Serve, markets: &Markets) -> Vec<(&'static str, Optio
     let account = &args.account;
     let switches = [
         ("demo", args.demo),
+        ("stocks", args.stocks),
         ("no-bots", args.no_bots),
         ("fee-in-bnb", account.fee_in_bnb),
         ("hedge-mode", account.hedge_mode),

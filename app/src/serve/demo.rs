@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::text::decimal;
-use config::Config;
+use config::Venue;
 use markets::demo::QUIET_SYMBOL;
 use node::seal::{Sealer, random_bytes, write_key};
 use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
-use protocol::{Bytes, Command, Envelope, KeyKind, Price};
+use protocol::{Bytes, Command, Envelope, InstrumentDefinition, KeyKind, Price};
 use sdk::{Credentials, Rest};
 use store::{Disk, Replacement, Storage};
 
@@ -132,11 +132,13 @@ pub(super) fn admin_token(data: &Path) -> Result<String> {
     }
 }
 
-/// The reference price of the symbol that tests use.
-pub(crate) fn reference_price(demo: &Config) -> String {
-    let mut definitions = demo.venue.instruments.iter().map(|it| &it.definition);
-    let quiet = definitions.find(|it| it.symbol.as_str() == QUIET_SYMBOL);
-    decimal(quiet.map_or(Price::ZERO, |quiet| quiet.reference_price))
+/// The symbol for examples and tests: the pair that no bot trades, or else the first stock.
+pub(crate) fn example_instrument(venue: &Venue) -> Option<&InstrumentDefinition> {
+    let quiet =
+        venue.instruments.iter().find(|pair| pair.definition.symbol.as_str() == QUIET_SYMBOL);
+    let found =
+        quiet.or_else(|| venue.instruments.iter().find(|instrument| instrument.has_trading_days()));
+    found.map(|instrument| &instrument.definition)
 }
 
 /// `FUTURES_SYMBOL`, if the contract that no bot trades is among these symbols of `/fapi`.
@@ -153,12 +155,14 @@ pub(crate) fn write_env(
     data: &Path,
     addresses: &[String],
     keys: &Keys,
-    reference_price: &str,
+    example: Option<&InstrumentDefinition>,
     admin_token: &str,
     more: &[(String, String)],
 ) -> Result<PathBuf> {
     let path = data.join(DEMO_ENV);
     let address = addresses.first().context("no address")?;
+    let symbol = example.map_or(QUIET_SYMBOL, |example| example.symbol.as_str());
+    let busy_symbol = if symbol == QUIET_SYMBOL { "BTCUSDT" } else { symbol };
     let lines = [
         ("BASE_HTTP", format!("http://{address}")),
         ("BASE_WS", format!("ws://{address}")),
@@ -167,8 +171,9 @@ pub(crate) fn write_env(
         ("SECRET_A", keys.a.secret.clone()),
         ("KEY_B", keys.b.key.clone()),
         ("SECRET_B", keys.b.secret.clone()),
-        ("SYMBOL", QUIET_SYMBOL.to_owned()),
-        ("REF_PRICE", reference_price.to_owned()),
+        ("SYMBOL", symbol.to_owned()),
+        ("BUSY_SYMBOL", busy_symbol.to_owned()),
+        ("REF_PRICE", decimal(example.map_or(Price::ZERO, |example| example.reference_price))),
         ("ADMIN_TOKEN", admin_token.to_owned()),
     ];
     let mut text: String = lines.iter().map(|(name, value)| format!("{name}={value}\n")).collect();

@@ -20,8 +20,10 @@ pub(super) fn generated_keys(config: &Config, sealer: &Sealer) -> Result<Vec<Cre
     let mut generated = Vec::new();
     for key in &config.venue.keys {
         if key.settings.as_ref().is_some_and(|given| given.material == Material::GeneratedSecret) {
-            generated
-                .push(Credentials::new(key.key.as_str(), &generated_secret(&key.key, sealer)?));
+            generated.push(Credentials::new(
+                key.for_clients(sealer)?.as_str(),
+                &generated_secret(&key.key, sealer)?,
+            ));
         }
     }
     Ok(generated)

@@ -110,6 +110,7 @@ fn serve(
     gateway_thread.announce(start, false)?;
     banner!("  slot           {}, beside the node", producer.number);
     gateway_thread.announce_ccxt_recipe();
+    gateway_thread.set_ready();
     write_ready_file(start.args, &start.config.local, Some(gateway_thread.address))?;
     let mut down_since = None;
     while !signals.stop.load(Ordering::Acquire) && gateway_thread.supervise().is_ok() {

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -37,6 +38,7 @@ use super::demo_tls::{self, Ed25519Key};
 use super::fix_ports::{self, FixAddresses};
 use super::port::{FallbackThread, Port};
 use super::read_models::ReadModels;
+use super::ready_file::hold_readiness;
 use super::run_state::RunState;
 use super::sources::is_mirrored;
 use super::start::Startup;
@@ -140,6 +142,7 @@ pub(super) struct GatewayThread {
     fallback: FallbackThread,
     stop: watch::Sender<bool>,
     next_holiday_check: Instant,
+    is_announced: Arc<AtomicBool>,
     connections: Arc<SocketCounter>,
     bots: Option<Bots>,
     generated_venues: Option<GeneratedVenues>,
@@ -195,6 +198,7 @@ impl GatewayThread {
         port.set_host(gateway_options(start), &host);
         let origin = joined.slot.origin();
         let apis = joined.into_apis(start, stopping)?;
+        let is_announced = hold_readiness(start.args, &apis.gateway);
         let faults = start.config.local.injects_faults.then(|| fault_injection(start, &apis));
         let faults = faults.transpose()?;
         let connections = Arc::clone(&apis.gateway.scheduler.sockets);
@@ -231,6 +235,7 @@ impl GatewayThread {
         }
         Ok(GatewayThread {
             next_holiday_check: Instant::now(),
+            is_announced,
             thread,
             fallback,
             stop,
@@ -250,6 +255,11 @@ impl GatewayThread {
             gateway,
             view_thread,
         })
+    }
+
+    /// Lets `/readyz` succeed. Call it when the keys are written.
+    pub(super) fn set_ready(&self) {
+        self.is_announced.store(true, Ordering::Release);
     }
 
     /// The keys of the demo's accounts A and B.
@@ -381,7 +391,11 @@ impl GatewayThread {
     ) -> Result<()> {
         let address = self.address.to_string();
         let token = start.admin_token.get().map_or("", String::as_str);
-        let reference = start.demo.as_ref().map_or_else(String::new, demo::reference_price);
+        let example = start
+            .demo
+            .iter()
+            .chain([&start.config])
+            .find_map(|config| demo::example_instrument(&config.venue));
         let (addresses, mut more) = (std::slice::from_ref(&address), Vec::new());
         more.extend(demo::futures_variable(self.contracts.iter().map(String::as_str)));
         more.extend(self.protocol_variables(start)?);
@@ -390,7 +404,7 @@ impl GatewayThread {
         }
         // It would name the address of an earlier start without the demo.
         let _ = std::fs::remove_file(start.data().join(EXCHANGE_ENV));
-        let path = demo::write_env(start.data(), addresses, keys, &reference, token, &more)?;
+        let path = demo::write_env(start.data(), addresses, keys, example, token, &more)?;
         banner!("  demo           keys and addresses in {}", path.display());
         banner!("  in a shell     set -a; . {}; set +a", shell_word(&path.to_string_lossy()));
         if has_new_keys {

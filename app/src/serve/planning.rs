@@ -38,6 +38,9 @@ impl Startup<'_> {
         state: &VenueState,
         is_promotion: bool,
     ) -> Result<StartupPlan> {
+        if self.demo_market.stocks.is_some() {
+            super::stocks::check_demo_folder(state)?;
+        }
         self.load_demo_admin_token()?;
         if self.config.local.cluster.node > 0 || run.is_standby {
             // What is missing is known only once this node has caught up with the others, or is promoted.

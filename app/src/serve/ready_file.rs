@@ -3,10 +3,13 @@
 use std::fs;
 use std::io::Write;
 use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result};
 use cli_support::atomic_file::write_atomically;
 use config::Local;
+use gateway_core::Gateway;
 
 use super::certificate::ca_file;
 use crate::arguments;
@@ -34,4 +37,15 @@ pub(super) fn write_ready_file(
     let text = format!("{{\"pid\":{pid}{fields}}}\n");
     write_atomically(path, |file| file.write_all(text.as_bytes()))
         .with_context(|| format!("cannot write the ready file {}", path.display()))
+}
+
+/// Makes `/readyz` fail until the returned flag is set, and the file of `--ready-after` has appeared.
+pub(super) fn hold_readiness(args: &arguments::Serve, gateway: &Gateway) -> Arc<AtomicBool> {
+    let is_announced = Arc::new(AtomicBool::new(false));
+    let flag = Arc::clone(&is_announced);
+    let file = args.ready_after.clone();
+    *gateway.shared.start_condition.lock() = Some(Box::new(move || {
+        flag.load(Ordering::Acquire) && file.as_ref().is_none_or(|file| file.exists())
+    }));
+    is_announced
 }

@@ -78,7 +78,7 @@ impl Server {
         let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } =
             start.recover(&mut run, restart, port.as_ref(), signals)?;
         start.generate_admin_token(&sealer)?;
-        record_start(start, &run);
+        record_start(start, &run, false);
         // The sequencer, replication, the order manager and the matching engine.
         let pipeline = Pipeline::start(start, run, node, sequence, sealer)?;
         let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
@@ -135,6 +135,7 @@ impl Server {
             demo::set_hedge_mode(gateway.address, &key)?;
         }
         if let Some(embedding) = &start.embedding {
+            self.client_gateway.iter().for_each(GatewayThread::set_ready);
             // Without a receiver, the exchange is about to be stopped.
             return self.handles(start).map(|it| drop(embedding.ready.send(it)));
         }
@@ -144,7 +145,8 @@ impl Server {
                 let (data, demo) =
                     (start.data().display(), if start.args.demo { " --demo" } else { "" });
                 banner!("outcry {} runs the node of {data}", env!("CARGO_PKG_VERSION"));
-                banner!("  for clients    outcry run gateway --data {data}{demo}");
+                let stocks = if start.args.stocks { " --stocks" } else { "" };
+                banner!("  for clients    outcry run gateway --data {data}{demo}{stocks}");
             }
         }
         if let Some(placement) = host::engine_placement(&self.running.handle()) {
@@ -156,6 +158,7 @@ impl Server {
         standby::announce(start, &self.run);
         start.sources.iter().for_each(|it| it.announce(start.admin_token.get().is_some()));
         self.client_gateway.iter().for_each(GatewayThread::announce_ccxt_recipe);
+        self.client_gateway.iter().for_each(GatewayThread::set_ready);
         write_ready_file(
             start.args,
             &start.config.local,
@@ -211,7 +214,12 @@ impl Server {
             snapshots.assume_peak(applied, Instant::now());
         }
         let mut checked_at = Instant::now();
+        let mut was_fenced = false;
         loop {
+            let is_fenced = self.running.handle().site_role() == status::SiteRole::Fenced;
+            if std::mem::replace(&mut was_fenced, is_fenced) != is_fenced {
+                record_start(start, &self.run, is_fenced);
+            }
             if checked_at.elapsed() >= FOLDER_CHECK_INTERVAL {
                 self.running.check_folder();
                 checked_at = Instant::now();
@@ -345,8 +353,10 @@ impl Server {
 }
 
 /// A full disk must not prevent the start, at which orders can be canceled.
-fn record_start(start: &Startup<'_>, run: &RunState) {
+fn record_start(start: &Startup<'_>, run: &RunState, is_fenced: bool) {
     let record = StartRecord {
+        config: start.args.settings.config.as_ref().and_then(|file| file.canonicalize().ok()),
+        is_fenced,
         working_folder: std::fs::canonicalize(".").ok(),
         is_private: start.config.local.is_private,
         is_standby: run.is_standby,

@@ -20,6 +20,7 @@ use live_feed::rules::{self, WatchedSymbol};
 use live_feed::{history, mirroring};
 use marketdata::{CandleState, ContractPast, Past, PastLimits};
 use markets::contracts::{self, MirroredContract};
+use markets::demo::DemoMarket;
 use markets::instruments;
 use markets::replay::Replay;
 use mirror::{MirrorStatus, Rounds};
@@ -79,6 +80,7 @@ impl Sources {
         (args, markets): (&arguments::Serve, &Markets),
         config: &mut Config,
         demo: Option<&mut Config>,
+        demo_market: &DemoMarket,
         signals: &Signals,
     ) -> Result<Option<Sources>> {
         ensure!(
@@ -121,7 +123,7 @@ impl Sources {
         } else {
             prepare_recorded(args, markets, config)?;
             let replay = if markets.is_generated() {
-                let generated = markets.generate(args.seed, shape, config)?;
+                let generated = markets.generate(demo_market, shape, config)?;
                 let mut replay = prepare_replay(generated.recording, markets, config, signals)?;
                 // The models give the history, which ends where the clock begins.
                 let time = replay.rounds.start();
@@ -367,7 +369,7 @@ fn prepare_recorded(args: &arguments::Serve, markets: &Markets, config: &mut Con
     }
     local.gateway.time = Time::Recorded { own_clock: markets.own_clock };
     if markets.lockstep {
-        let can_move = args.demo || local.admin_token.is_some();
+        let can_move = args.demo || local.admin_token.is_some() || local.generates_admin_token;
         ensure!(can_move, "with --lockstep the admin token moves the clock: set admin.token");
         local.gateway.seed = Some(args.seed);
     }

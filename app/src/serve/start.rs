@@ -20,7 +20,7 @@ use super::embedded::Embedding;
 use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
-use super::{certificate, compared, demo, descriptors, publishing, start_flags, web_ui};
+use super::{certificate, compared, demo, descriptors, publishing, start_flags, stocks, web_ui};
 use crate::arguments;
 use crate::commands::load_with_names;
 use crate::markets::Markets;
@@ -66,6 +66,9 @@ impl<'a> Startup<'a> {
         let names =
             if args.demo || !markets.is_empty() { Names::AlsoOthers } else { Names::OfFile };
         let mut config = load_with_names(&settings, names)?;
+        if args.demo && args.stocks && !config.is_given("data.directory") {
+            config.local.data_directory = stocks::DEMO_FOLDER.into();
+        }
         config.local.chooses_core |= args.pin.core.is_some() && config.local.cores.is_empty();
         for book in &markets.feed {
             config.local.feed.sources.extend(expand_source(book)?);
@@ -113,6 +116,9 @@ impl<'a> Startup<'a> {
             args.account.check()?;
             demo_account::set_commission(&args.account, &mut config.venue, &mut demo.venue)?;
         }
+        let first = demo.as_ref().unwrap_or(&config).venue.instruments.first();
+        config.local.gateway.example_stock =
+            first.filter(|first| first.is_stock()).map(|stock| stock.definition.symbol.to_string());
         config.local.standby.compared = compared::values(args, markets, &config);
         // A killed process may have left its ready file behind.
         remove_ready_file(args);
@@ -259,7 +265,8 @@ fn generated_symbols(demo: &DemoMarket, markets: &Markets) -> Vec<String> {
 
 fn demo_market(args: &arguments::Serve, markets: &Markets) -> Result<DemoMarket> {
     // With a recording, `--symbols` is about that.
-    let symbols = if markets.market.is_empty() { &markets.read.symbols[..] } else { &[] };
+    let symbols =
+        if markets.market.is_empty() && !args.stocks { &markets.read.symbols[..] } else { &[] };
     ensure!(
         args.demo || symbols.is_empty(),
         "--symbols needs generated prices or a recording: add --demo, or --market"
@@ -270,6 +277,7 @@ fn demo_market(args: &arguments::Serve, markets: &Markets) -> Result<DemoMarket>
         "--volatility and --trend need generated prices that move: take --demo without --no-bots, or --market generated"
     );
     Ok(DemoMarket {
+        stocks: args.stocks.then(|| stocks::of_demo(markets)).transpose()?,
         named: parse_pairs(symbols)?,
         has_default_symbols: moves && markets.is_empty(),
         prices: markets.prices,

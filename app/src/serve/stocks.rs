@@ -1,21 +1,34 @@
-//! `serve --stocks`: the stock exchange whose configuration is part of the program.
+//! `serve --stocks`: the stock exchange whose configuration is part of the program, by itself or as the demo's market.
 
 use std::fs::File;
 use std::io::{ErrorKind, Write};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
+use markets::demo::QUIET_SYMBOL;
+use markets::demo_account;
+use markets::demo_stocks::{CONFIGURATION, DemoStocks};
+use node::venue::VenueState;
 
 use crate::arguments::Serve;
 use crate::logging::banner;
+use crate::markets::Markets;
 
 const FILE_NAME: &str = "stocks.toml";
-const CONFIGURATION: &str = include_str!("../../../docs/reference/stocks.toml");
+/// Not that of the usual demo, whose symbols would stay.
+pub(super) const DEMO_FOLDER: &str = "./outcry-stocks";
+/// On simulated time every stock is played in each second, so by default there are fewer.
+const PLAYED_STOCKS: usize = 10;
 
-/// Turns the flag into `--config stocks.toml`. It writes that file unless it exists, so that the user's changes stay.
+/// Without `--demo`, turns the flag into `--config stocks.toml`. It writes that file unless it exists, so that the
+/// user's changes stay.
 pub fn apply_flag(args: &mut Serve) -> Result<()> {
-    if !std::mem::take(&mut args.stocks) {
+    if args.demo || !std::mem::take(&mut args.stocks) {
         return Ok(());
     }
+    ensure!(
+        args.settings.config.is_none(),
+        "--stocks reads ./{FILE_NAME}: leave it or --config out"
+    );
     match File::create_new(FILE_NAME).and_then(|mut file| file.write_all(CONFIGURATION.as_bytes()))
     {
         Ok(()) => banner!("wrote {FILE_NAME}, which defines this exchange"),
@@ -25,5 +38,34 @@ pub fn apply_flag(args: &mut Serve) -> Result<()> {
         }
     }
     args.settings.config = Some(FILE_NAME.into());
+    Ok(())
+}
+
+/// The stocks of a demo. Only simulated time can skip a night, so only there they keep New York's hours.
+pub(super) fn of_demo(markets: &Markets) -> Result<DemoStocks> {
+    ensure!(
+        !markets.futures || !markets.is_generated(),
+        "stocks have no futures: leave --stocks or --futures out"
+    );
+    // With a recording, `--symbols` is about that.
+    let has_files = !markets.market.is_empty() && !markets.is_generated();
+    let symbols = if has_files { &[][..] } else { &markets.read.symbols };
+    let mut stocks = DemoStocks::shipped(symbols)?;
+    if markets.is_generated() && symbols.is_empty() {
+        stocks = stocks.first(PLAYED_STOCKS);
+    }
+    Ok(if markets.is_generated() && !markets.now { stocks } else { stocks.around_the_clock(0) })
+}
+
+/// Errors: the folder is that of another exchange, whose fees and hours the demo of stocks would change.
+pub(super) fn check_demo_folder(state: &VenueState) -> Result<()> {
+    let is_demo = state.keys.is_empty()
+        || state.accounts.keys().any(|name| name.as_str() == demo_account::ACCOUNT);
+    let has_pairs = state.instruments.keys().any(|symbol| symbol.as_str() == QUIET_SYMBOL);
+    let has_stocks = !state.trading_days.is_empty();
+    ensure!(
+        is_demo && (has_stocks || !has_pairs),
+        "this data folder has another exchange: name a new one with --data"
+    );
     Ok(())
 }

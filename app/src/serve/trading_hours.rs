@@ -15,6 +15,12 @@ const HOLIDAY_NOTICE_DAYS: u32 = 60;
 
 pub(super) fn announce(start: &Startup<'_>, views: &Views, now: Stamp) {
     announce_opening(start, views, now);
+    let has_market = start.demo.is_some() || !views.controls.mirrors.is_empty();
+    if start.config.local.gateway.example_stock.is_some() && !has_market {
+        banner!(
+            "  other traders  none; set generated = true for the stocks, or run outcry serve --demo --stocks"
+        );
+    }
     let without_days = views.market.instruments().filter(|instrument| {
         instrument.day.is_none() && views.controls.calendar(instrument.id).has_day_ends()
     });

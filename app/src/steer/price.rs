@@ -57,7 +57,10 @@ pub fn move_price(args: &Move, out: &mut dyn Write) -> Result<()> {
         body["markOnly"] = is_contract.into();
     }
     client.request("POST", &format!("{path}/move"), &body)?;
-    Ok(writeln!(out, "{symbol} has moved to {}", decimal(price))?)
+    let is_in_auction =
+        find(&client, symbol)?["status"].as_str().is_some_and(|status| status.ends_with("AUCTION"));
+    let note = if is_in_auction { "; it trades there when its auction ends" } else { "" };
+    Ok(writeln!(out, "{symbol} has moved to {}{note}", decimal(price))?)
 }
 
 /// Returns the symbol's entry in the list of instruments.

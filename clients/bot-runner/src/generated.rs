@@ -46,6 +46,22 @@ pub fn is_generated(recordings: &[PathBuf]) -> bool {
     matches!(recordings, [only] if only.as_os_str() == Path::new(RECORDING))
 }
 
+/// The daily times and statuses of a market that is open around the clock. Its day ends in the five seconds around this
+/// second of the UTC day.
+pub fn hours_around_the_clock(day_end: u64) -> [(String, &'static str); 4] {
+    const DAY_S: u64 = 86_400;
+    let changes = [
+        (DAY_S - 3, "CLOSING_AUCTION"),
+        (DAY_S - 1, "CLOSED"),
+        (0, "OPENING_AUCTION"),
+        (2, "TRADING"),
+    ];
+    changes.map(|(offset, status)| {
+        let second = (day_end + offset) % DAY_S;
+        (format!("{:02}:{:02}:{:02}", second / 3_600, second / 60 % 60, second % 60), status)
+    })
+}
+
 fn volatility(text: &str) -> Result<u64, String> {
     rate::volatility(text).ok_or_else(|| format!("expected {}", rate::VOLATILITIES))
 }

@@ -41,6 +41,8 @@ pub mod key_permission {
     /// The rate limits do not apply.
     pub const UNLIMITED: u8 = 1 << 2;
     pub const ALL: u8 = TRADE | USER_DATA | UNLIMITED;
+    /// A restriction: the key is no secret, so it opens nothing without a signature.
+    pub const SIGNED_ONLY: u8 = 1 << 3;
 }
 
 part! {

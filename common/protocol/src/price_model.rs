@@ -10,7 +10,7 @@ part! {
     /// Together with an instrument's assets, it determines the price and the volume of every second.
     #[derive(Default)]
     pub struct PriceModel {
-        /// The low 32 bits are the user's seed, and the high ones [the series](PriceModel::series).
+        /// The low 32 bits are the user's seed, and the high ones [the series](PriceModel::series) and [`PriceModel::STOCK`].
         pub seed: u64,
         /// Second 0 of the random paths. Instruments with the same seed and origin move together.
         pub origin: Stamp,
@@ -35,6 +35,12 @@ impl PriceModel {
     pub const VOLATILITY_MAX: u64 = 20 * SCALE;
     /// 10 % a day, up or down.
     pub const TREND_MAX: u64 = SCALE / 10;
+    /// This bit of the seed makes the base asset a stock.
+    pub const STOCK: u64 = 1 << 63;
+
+    pub const fn is_stock(&self) -> bool {
+        self.seed & PriceModel::STOCK != 0
+    }
 
     pub const fn is_none(&self) -> bool {
         self.price.is_zero()
@@ -43,11 +49,12 @@ impl PriceModel {
     /// Selects one of many independent sets of paths for the user's seed. Models from before rules version 16 have
     /// series 0, whose prices rise on average.
     pub const fn series(&self) -> u32 {
-        (self.seed >> 32) as u32
+        ((self.seed & !PriceModel::STOCK) >> 32) as u32
     }
 
     pub const fn in_series(self, series: u32) -> PriceModel {
-        PriceModel { seed: (series as u64) << 32 | self.seed as u32 as u64, ..self }
+        let kept = self.seed & (PriceModel::STOCK | u32::MAX as u64);
+        PriceModel { seed: (series as u64) << 32 | kept, ..self }
     }
 
     /// Whether the price was set at most this long before or after `now`.

@@ -31,6 +31,7 @@ pub(crate) const KEY_PERMISSIONS: &[(u32, &str)] = &[
     (key_permission::TRADE as u32, "trade"),
     (key_permission::USER_DATA as u32, "user_data"),
     (key_permission::UNLIMITED as u32, "unlimited"),
+    (key_permission::SIGNED_ONLY as u32, "signed_only"),
 ];
 pub(crate) const FLAGS: &[(u32, &str)] = &[
     (flag::QUOTE_ORDER_QUANTITY, "quote_quantity"),

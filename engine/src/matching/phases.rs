@@ -92,7 +92,7 @@ impl Market {
             asks: self.totals(orders, Side::Sell),
             last: self.last_price(),
             // A mirror's own orders ignore the limit, so a limited auction could leave its book crossed.
-            range: if self.mirror.is_some() {
+            range: if self.mirror.is_some() && !self.is_generated_stock() {
                 DailyRange::default()
             } else {
                 self.rules.daily_range
@@ -290,7 +290,7 @@ impl Engine {
         let interest = market.interest(orders);
         let AuctionResult { clearing, from_book } =
             interest.result_with(&synthetic.unwrap_or_default());
-        let indication = indication_of(market, clearing);
+        let indication = indication_of(market, market.with_paired_volume(clearing));
         let executed = clearing.map_or(Amount::ZERO, |clearing| clearing.quantity());
         let [bought, sold] = from_book.map(|from_book| executed - from_book);
         // A market sell accepts any price, so it has priority over every level.
@@ -327,12 +327,19 @@ impl Engine {
             // The mirror lacks the funds for some levels, so they take no part.
             clearing = self.venue.market_mut(instrument).interest(&self.orders).clearing();
         }
-        let price = clearing.map_or(Price::ZERO, |at| at.price);
-        let quantity = clearing.map_or(Amount::ZERO, |at| at.quantity());
+        let market = self.venue.market_mut(instrument);
+        let all = market.with_paired_volume(clearing);
+        if market.is_generated_stock() {
+            // The source does not return to the old prices, which would interrupt trading again.
+            market.average = Default::default();
+        }
+        let price = all.map_or(Price::ZERO, |at| at.price);
+        let quantity = all.map_or(Amount::ZERO, |at| at.quantity());
         out.emit(AuctionUncrossed { instrument, price, quantity });
         if let Some(clearing) = clearing {
             self.execute_at(instrument, clearing, out);
         }
+        self.trade_paired_volume(instrument, price, out);
         self.cancel_synthetic_makers(instrument, &makers, out);
         let market = self.venue.market_mut(instrument);
         let collection = market.collection.as_ref().expect("an instrument that collects");

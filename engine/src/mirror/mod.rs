@@ -3,6 +3,7 @@
 //! Start with `commands`. `levels` applies book updates, `trades` repeats the source's trades, and `orders`
 //! has the operations on one order that both use. `mirrored` is the state; `load` reads it from a snapshot.
 //! A source without a book has a `synthetic` one, which `play` moves, and which takes part in an `auction`.
+//! Generated `stocks` also obey the price limits.
 
 mod auction;
 mod commands;
@@ -11,5 +12,6 @@ mod load;
 pub(crate) mod mirrored;
 mod orders;
 mod play;
+mod stocks;
 mod synthetic;
 mod trades;

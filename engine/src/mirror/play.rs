@@ -38,24 +38,40 @@ impl Engine {
             play.used().next().filter(|_| play.shape.is_valid() && play.used().all(is_valid));
         let mut mirror = self.mirror_updater(play.instrument, out)?;
         mirror.begin_playing(play.shape, first.ok_or(RejectReason::InvalidDefinition)?);
-        let none = SourceTraded {
-            instrument: play.instrument,
-            first_trade: TradeId::NONE,
-            first_aggregate: AggregateTradeId::NONE,
-            trades: [SourceTrade::NONE; TRADES_PER_EVENT],
-        };
-        let mut player = PointPlayer { mirror, pending: (none, 0), is_in_sweep: false };
+        let mut player = PointPlayer::new(mirror);
         let mut points = play.used().peekable();
         while let Some(point) = points.next() {
             let is_same_time =
                 |next: &&SourcePoint| next.stamp == point.stamp && !next.is_continuous;
             player.is_in_sweep =
                 !point.is_continuous && points.peek().map_or(!play.is_last, is_same_time);
-            player.play(point);
+            if player.mirror.market().is_generated_stock() {
+                player.play_stock(point);
+            } else {
+                player.play(point);
+            }
         }
         player.emit_trades();
         player.mirror.publish_synthetic_book();
         Ok(())
+    }
+
+    /// Publishes what the source of a generated stock has traded in an auction.
+    pub(crate) fn trade_paired_volume(
+        &mut self,
+        instrument: InstrumentId,
+        price: Price,
+        out: &mut EventBuffer,
+    ) {
+        let mut player = PointPlayer::new(MirrorUpdater { engine: self, instrument, out });
+        let paired = player.mirror.market().paired_volume();
+        if paired.is_zero() {
+            return;
+        }
+        player.mirror.mirror_mut().fillable = Some(Quantity::ZERO);
+        player.publish_trade(&SourcePoint { price, ..SourcePoint::NONE }, paired);
+        player.emit_trades();
+        self.traded.push((instrument, price));
     }
 
     pub(crate) fn skip_trade_ids(
@@ -102,7 +118,34 @@ impl MirrorUpdater<'_> {
     }
 }
 
-impl PointPlayer<'_> {
+impl<'a> PointPlayer<'a> {
+    fn new(mirror: MirrorUpdater<'a>) -> PointPlayer<'a> {
+        let none = SourceTraded {
+            instrument: mirror.instrument,
+            first_trade: TradeId::NONE,
+            first_aggregate: AggregateTradeId::NONE,
+            trades: [SourceTrade::NONE; TRADES_PER_EVENT],
+        };
+        PointPlayer { mirror, pending: (none, 0), is_in_sweep: false }
+    }
+
+    fn play_stock(&mut self, point: &SourcePoint) {
+        let mut point = self.mirror.within_daily_limit(point);
+        if let Some(middle) = self.mirror.breached_band(&point) {
+            self.emit_trades();
+            self.mirror.engine.interrupt(
+                self.mirror.instrument,
+                point.price,
+                middle,
+                self.mirror.out,
+            );
+        }
+        if point.is_trade && self.mirror.market().rules.status.is_auction() {
+            point.quantity = self.mirror.paired_with(&point);
+        }
+        self.play(&point);
+    }
+
     fn play(&mut self, point: &SourcePoint) {
         if self.mirror.engine.rules >= RULES_RECORDED_VOLUME && point.sets_volume() {
             self.mirror.mirror_mut().fillable = Some(point.quantity);

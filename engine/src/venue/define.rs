@@ -204,9 +204,13 @@ impl Engine {
     }
 
     pub(crate) fn add_key(&mut self, command: &AddKey, out: &mut EventBuffer) -> CheckResult {
+        let mut known = key_permission::ALL;
+        if self.rules >= protocol::rules::RULES_TRADING_DAYS {
+            known |= key_permission::SIGNED_ONLY;
+        }
         if command.key.is_empty()
             || command.material.is_empty()
-            || command.permissions & !key_permission::ALL != 0
+            || command.permissions & !known != 0
         {
             return Err(RejectReason::InvalidDefinition);
         }

@@ -122,6 +122,8 @@ pub struct Options {
     pub demo_folder: Option<String>,
     /// The value of `--symbols` that gives the generated symbols of this start, for advice.
     pub generated_symbols: Vec<String>,
+    /// Set on a stock exchange, for advice.
+    pub example_stock: Option<String>,
     /// It keeps the recent requests of bots, and their problems.
     pub logs_requests: bool,
     /// It logs the first time of each such problem.
@@ -198,6 +200,7 @@ impl Default for Options {
             warns_of_problems: true,
             demo_folder: None,
             generated_symbols: Vec::new(),
+            example_stock: None,
             plays_generated_markets: false,
             admin_remote: false,
             origins: Vec::new(),

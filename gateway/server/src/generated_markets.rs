@@ -167,6 +167,12 @@ impl Schedule {
         // An instrument with a new model is always due.
         if let Some(known) = all.get_mut(&instrument.id).filter(|known| known.model == model) {
             known.traded = traded;
+            let is_closed = !instrument.definition.status.accepts_orders();
+            if is_closed && instrument.contract.is_none() && instrument.depth.has_synthetic_book() {
+                // The first order after the opening must meet the price of its own second.
+                known.sent = known.sent.max(second - 1);
+                return None;
+            }
             sent = known.sent;
             if sent == second || !self.is_due(instrument, second, core) {
                 return None;
@@ -190,6 +196,7 @@ impl Schedule {
         let has_positions =
             instrument.contract.as_ref().is_some_and(|terms| !terms.positions.is_empty());
         has_moved
+            || instrument.definition.status.is_auction()
             || has_missed_minute
             || has_positions
             || self.with_orders.contains(&instrument.id)
@@ -202,7 +209,7 @@ impl Schedule {
 struct Update {
     instrument: InstrumentId,
     path: PricePath,
-    /// Empty while the instrument does not trade.
+    /// Empty while the instrument takes no orders.
     seconds: Range<u64>,
     of_contract: Vec<Command>,
 }
@@ -215,7 +222,7 @@ impl Update {
         // Another gateway has played this second.
         let is_played =
             progress.traded >= second && instrument.last_price() == Some(path.trade(now).price);
-        let is_halted = instrument.definition.status != InstrumentStatus::Trading;
+        let is_halted = !instrument.definition.status.accepts_orders();
         let is_left_out = !is_new && (is_played || is_halted);
         let of_contract = instrument.contract.as_deref();
         let of_contract = of_contract.map(|contract| funding(contract, &path, is_new, now));

@@ -78,6 +78,9 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
     if let Some(staleness) = staleness {
         problems.of_staleness(staleness);
     }
+    if is_starting(gateway) {
+        problems.errors.push("starting".to_owned());
+    }
     let apart = gateway.clock_apart_ms();
     let Problems { errors, warnings } = &problems;
     let state = errors.first().map_or("ready", String::as_str);
@@ -98,6 +101,12 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
     });
     let is_ready = errors.is_empty();
     json(if is_ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, body)
+}
+
+fn is_starting(gateway: &Gateway) -> bool {
+    let mut condition = gateway.shared.start_condition.lock();
+    condition.take_if(|is_met| is_met());
+    condition.is_some()
 }
 
 impl Problems {

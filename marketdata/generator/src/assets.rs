@@ -42,6 +42,10 @@ const OTHER_CORRELATION: f64 = 0.74;
 /// A coin that the table lacks gets one of these starting prices, by its name.
 const OTHER_PRICES: [f64; 8] = [0.02, 0.08, 0.2, 0.5, 1.5, 4.0, 12.0, 40.0];
 
+/// A stock gets one of these volatilities, by its name.
+const STOCK_VOLATILITIES: [f64; 5] = [0.2, 0.25, 0.3, 0.35, 0.45];
+const STOCK_CORRELATION: f64 = 0.55;
+
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Asset {
     /// Selects the asset's own random numbers.
@@ -50,8 +54,8 @@ pub(crate) struct Asset {
     /// The volatility per year that comes from the whole market, and the volatility of its own.
     pub(crate) market_volatility: f64,
     pub(crate) own_volatility: f64,
-    /// Coins follow the trend, and currencies do not.
-    pub(crate) is_coin: bool,
+    /// Coins and stocks do, and currencies do not.
+    pub(crate) follows_trend: bool,
 }
 
 /// Whether an asset is the dollar, a stablecoin of it, or the futures wallet of one.
@@ -82,7 +86,7 @@ impl Asset {
             price,
             market_volatility: 0.0,
             own_volatility,
-            is_coin: false,
+            follows_trend: false,
         };
         if is_dollar(name) {
             return currency(1.0, 0.0);
@@ -94,12 +98,23 @@ impl Asset {
         let other = (name, other_price, OTHER_VOLATILITY, OTHER_CORRELATION);
         let known = COINS.iter().copied().find(|(known, ..)| *known == name);
         let (_, price, volatility, correlation) = known.unwrap_or(other);
+        Asset::in_market(key, price, volatility, correlation)
+    }
+
+    /// Its starting price comes from its instrument.
+    pub(crate) fn stock(name: &str) -> Asset {
+        let key = hash_bytes(name.as_bytes(), 0);
+        let volatility = STOCK_VOLATILITIES[(key % STOCK_VOLATILITIES.len() as u64) as usize];
+        Asset::in_market(key, 1.0, volatility, STOCK_CORRELATION)
+    }
+
+    fn in_market(key: u64, price: f64, volatility: f64, correlation: f64) -> Asset {
         Asset {
             key,
             price,
             market_volatility: volatility * correlation,
             own_volatility: volatility * (1.0 - correlation * correlation).sqrt(),
-            is_coin: true,
+            follows_trend: true,
         }
     }
 }

@@ -43,8 +43,12 @@ pub struct GeneratedCandle {
 impl PricePath {
     /// Only the assets of the definition count.
     pub fn new(model: PriceModel, definition: &InstrumentDefinition) -> PricePath {
-        let base = Asset::named(definition.base.as_str());
-        let quote = Asset::named(definition.quote.as_str());
+        let [base, quote] = if model.is_stock() {
+            // The price of a stock does not follow the exchange rate of its currency.
+            [Asset::stock(definition.base.as_str()), Asset::named("USD")]
+        } else {
+            [definition.base, definition.quote].map(|asset| Asset::named(asset.as_str()))
+        };
         let (walk, point) = Walk::new(&model, base, quote, second_of(&model, model.time));
         PricePath { model, walk, model_level: walk.level(&point) }
     }

@@ -92,7 +92,7 @@ impl Walk {
             factor(quote.key, -quote.own_volatility),
         ];
         let trend_per_day = libm::log1p(model.trend as f64 / SCALE as f64);
-        let direction = f64::from(base.is_coin) - f64::from(quote.is_coin);
+        let direction = f64::from(base.follows_trend) - f64::from(quote.follows_trend);
         let is_of_old_series = model.series() == 0;
         let mut walk = Walk {
             clock_key: key(0),

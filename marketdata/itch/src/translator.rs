@@ -119,6 +119,8 @@ impl Translator {
             }
             self.set_time(stamp);
         }
+        let is_in_cross =
+            matches!(event, Event::SourceTraded(traded) if self.is_in_auction(traded.instrument));
         self.books.apply(event);
         match event {
             Event::ContractDefined(defined) => self.reserve(defined.instrument),
@@ -128,6 +130,7 @@ impl Translator {
             Event::AuctionUncrossed(uncrossed) => self.uncross(uncrossed, out),
             // The former primary has sent messages that this log lacks, so their numbers must not be used again.
             Event::Promoted(promoted) if promoted.id_gap > 0 => self.session = None,
+            Event::SourceTraded(traded) if is_in_cross => self.publish(traded.instrument, out),
             Event::SourceTraded(traded) => {
                 let Some((locate, listing)) = self.listing(traded.instrument) else {
                     return Ok(());
@@ -372,6 +375,10 @@ impl Translator {
             Body::Imbalance { paired, surplus, direction, stock, price, kind }
         });
         self.encoder.emit_or_count(locate, body, out);
+    }
+
+    fn is_in_auction(&self, instrument: InstrumentId) -> bool {
+        self.books.book(instrument).is_some_and(|book| book.is_collecting())
     }
 
     fn uncross(&mut self, uncrossed: &AuctionUncrossed, out: &mut impl MessageSink) {

@@ -102,16 +102,25 @@ fn define_sources(options: &FeedOptions, log: &mut FeedLog) -> Result<()> {
 }
 
 pub fn open_log(data: &Path, settings: &FeedSettings) -> Result<FeedLog> {
+    const IS_LOCKED: &str =
+        "end the process that writes it, or leave feed.sources empty to serve what it writes";
+    const NEEDS_ROOM: &str =
+        "if the disk is full, lower feed.log_segment_bytes and log.segment_bytes";
     let options = FeedLogOptions {
         segment_bytes: settings.log_segment_bytes,
         log_bytes: settings.log_bytes_max,
     };
-    let log = FeedLog::open(data, &options, now_ns()).with_context(|| {
-        format!(
-            "cannot write the feed's log in {}: end the process that writes it, or leave \
-                 feed.sources empty to serve what it writes",
-            data.display()
-        )
+    let log = FeedLog::open(data, &options, now_ns()).map_err(|error| {
+        let error = anyhow::Error::from(error);
+        let is_locked = error
+            .chain()
+            .any(|cause| matches!(cause.downcast_ref(), Some(store::Error::Locked { .. })));
+        let advice = if is_locked {
+            IS_LOCKED.to_owned()
+        } else {
+            format!("it needs {} MiB for each segment: {NEEDS_ROOM}", options.segment_bytes >> 20)
+        };
+        error.context(format!("cannot write the feed's log in {}: {advice}", data.display()))
     })?;
     if let Some(why) = log.discarded() {
         warn!("the feed's log was damaged and is begun anew: {why}");

@@ -12,6 +12,8 @@ use marketdata::names::{CONTRACT_SUFFIX, DEFAULT_SYMBOLS_WORD, Pair};
 use protocol::{Price, SCALE};
 use toml::{Table, Value, toml};
 
+use crate::demo_stocks::DemoStocks;
+
 /// The symbols and accounts that every demo has, as a configuration file.
 pub const VENUE: &str = include_str!("demo.toml");
 /// The symbol that no bot trades, on spot and on `/fapi`.
@@ -76,6 +78,8 @@ fn table_of(pair: &Pair, demo: &Table) -> Result<Table> {
 /// What the command line says about the demo's prices.
 #[derive(Debug, Clone, Default)]
 pub struct DemoMarket {
+    /// They replace all pairs and contracts.
+    pub stocks: Option<DemoStocks>,
     pub named: Vec<Pair>,
     pub has_default_symbols: bool,
     pub prices: PriceFlags,
@@ -91,21 +95,32 @@ impl DemoMarket {
             volatility: self.prices.volatility.unwrap_or(SCALE),
             trend: self.prices.trend.unwrap_or(0),
             has_book,
+            is_stock: false,
         }
     }
 
     pub fn adds_default_symbols(&self) -> bool {
-        self.has_default_symbols && self.named.is_empty()
+        self.has_default_symbols && self.named.is_empty() && self.stocks.is_none()
     }
 
     /// The stored symbols that the command line names.
     pub fn named_symbols(&self) -> BTreeSet<String> {
-        self.named.iter().map(Pair::symbol).collect()
+        let stocks = self.stocks.iter().flat_map(DemoStocks::instruments).filter_map(symbol_of);
+        self.named.iter().map(Pair::symbol).chain(stocks).collect()
+    }
+
+    /// The symbols and accounts with which a new demo begins.
+    pub fn venue(&self) -> Result<Table> {
+        let usual = VENUE.parse().context("the demo's venue")?;
+        match &self.stocks {
+            Some(stocks) => stocks.venue(usual),
+            None => Ok(usual),
+        }
     }
 
     /// The configuration of the demo's venue. Its local settings are the defaults.
     pub fn configuration(&self) -> Result<Config> {
-        let mut venue = VENUE.parse().context("the demo's venue")?;
+        let mut venue = self.venue()?;
         self.add_to(&mut venue)?;
         Ok(config::parse(&venue.to_string(), "the demo's venue")?)
     }
@@ -126,6 +141,13 @@ impl DemoMarket {
                     .context("a list of tables")?
                     .push(table_of(pair, &demo)?.into());
             }
+        }
+        if let Some((stocks, Value::Array(tables))) =
+            self.stocks.as_ref().zip(venue.get_mut("instrument"))
+        {
+            let is_new =
+                |stock: &&Table| symbol_of(stock).is_some_and(|symbol| !present.contains(&symbol));
+            tables.extend(stocks.instruments().iter().filter(is_new).cloned().map(Value::from));
         }
         for list in LISTS {
             let tables = venue.get_mut(list).and_then(Value::as_array_mut);
@@ -157,7 +179,11 @@ impl DemoMarket {
 
 fn symbols(venue: &Table) -> BTreeSet<String> {
     let tables = LISTS.iter().filter_map(|list| venue.get(*list)?.as_array()).flatten();
-    tables.filter_map(|table| Some(table.get("symbol")?.as_str()?.to_owned())).collect()
+    tables.filter_map(Value::as_table).filter_map(symbol_of).collect()
+}
+
+fn symbol_of(table: &Table) -> Option<String> {
+    Some(table.get("symbol")?.as_str()?.to_owned())
 }
 
 #[cfg(test)]

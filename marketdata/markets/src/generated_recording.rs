@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use anyhow::{Result, ensure};
+use config::generated::Generated;
 use config::{Config, Instrument, Source};
 use feed::update::{ContractCoverage, Detail, Listing};
 use generator::{PricePath, RECORDED_ORIGIN, RECORDED_SERIES};
-use marketdata::names::Pair;
+use protocol::calendar::TradingCalendar;
 use protocol::price_model::PriceModel;
 use protocol::synthetic::BookShape;
-use protocol::{MINUTE_NS, SECOND_NS, Stamp};
-use recordings::Recording;
+use protocol::{DAY_NS, InstrumentDefinition, InstrumentStatus, MINUTE_NS, SECOND_NS, Stamp};
+use recordings::{GeneratedPrices, Recording};
 
 use crate::contracts::USDM;
 use crate::demo::DemoMarket;
@@ -27,8 +28,19 @@ pub struct GeneratedRecording {
     pub models: Vec<PriceModel>,
 }
 
-/// The time that `--from` and `--to` ask for.
-pub fn span(from: Option<Stamp>, to: Option<Stamp>) -> Result<Range<Stamp>> {
+/// The time that `--from` and `--to` ask for. By default, stocks begin when they first open.
+pub fn span(
+    from: Option<Stamp>,
+    to: Option<Stamp>,
+    instruments: &[Instrument],
+) -> Result<Range<Stamp>> {
+    // Their calendars may lack the holidays of that year.
+    let after_new_year = Stamp(RECORDED_ORIGIN.0 + DAY_NS);
+    let calendars = instruments.iter().filter_map(trading_calendar);
+    let openings = calendars.filter_map(|calendar| {
+        calendar.next_change(after_new_year, |status| status == InstrumentStatus::Trading)
+    });
+    let from = from.or(openings.map(|opening| opening.at).min());
     let from = from.map_or(RECORDED_ORIGIN, |from| Stamp(from.0 - from.0 % SECOND_NS));
     let until = to.unwrap_or(Stamp(from.0 + LENGTH_DEFAULT_NS));
     ensure!(
@@ -38,41 +50,82 @@ pub fn span(from: Option<Stamp>, to: Option<Stamp>) -> Result<Range<Stamp>> {
     Ok(from..until)
 }
 
-/// A symbol that `config` defines keeps that definition, and its reference price if it has one.
-pub fn open(
+fn trading_calendar(instrument: &Instrument) -> Option<TradingCalendar> {
+    Some(instrument.calendar.filter(|schedule| schedule.has_trading_days)?.calendar)
+}
+
+/// The stocks of the configuration that `--symbols` names, or without it all that have trading days. `None` if it is
+/// about other symbols.
+pub fn configured_stocks(symbols: &[String], config: &Config) -> Option<Vec<Instrument>> {
+    let is_named = |stock: &Instrument, name: &String| {
+        stock.definition.symbol.as_str().eq_ignore_ascii_case(name.trim())
+    };
+    let mut stocks = config.venue.instruments.clone();
+    stocks.retain(|stock| stock.is_stock() && !stock.definition.reference_price.is_zero());
+    if symbols.is_empty() {
+        stocks.retain(Instrument::has_trading_days);
+    } else {
+        stocks.retain(|stock| symbols.iter().any(|name| is_named(stock, name)));
+    }
+    let has_all = symbols.iter().all(|name| stocks.iter().any(|stock| is_named(stock, name)));
+    (has_all && !stocks.is_empty()).then_some(stocks)
+}
+
+/// The instruments that the command line names. A symbol that `config` defines keeps that definition, and its
+/// reference price if it has one.
+pub fn named(
     market: &DemoMarket,
-    span: Range<Stamp>,
     funding_rate: Option<i64>,
-    shape: BookShape,
     config: &Config,
-) -> Result<GeneratedRecording> {
-    let known = market.configuration()?.venue.instruments.into_iter();
-    let mut known =
-        BTreeMap::from_iter(known.map(|known| (known.definition.symbol.to_string(), known)));
-    let mut instruments = Vec::new();
+) -> Result<Vec<Instrument>> {
+    let mut instruments = market.configuration()?.venue.instruments;
+    if market.stocks.is_none() {
+        let mut known = BTreeMap::from_iter(
+            instruments.drain(..).map(|known| (known.definition.symbol.to_string(), known)),
+        );
+        // A symbol that is named twice is gone the second time.
+        instruments.extend(market.named.iter().filter_map(|pair| known.remove(&pair.symbol())));
+    }
+    for instrument in &mut instruments {
+        let InstrumentDefinition { symbol, reference_price, .. } = instrument.definition;
+        if let Some(configured) =
+            config.venue.instruments.iter().find(|other| other.definition.symbol == symbol)
+        {
+            instrument.definition = configured.definition;
+            instrument.calendar = configured.calendar;
+            if configured.definition.reference_price.is_zero() {
+                instrument.definition.reference_price = reference_price;
+            }
+        }
+    }
+    Ok(instruments.into_iter().map(|instrument| with_flags(instrument, funding_rate)).collect())
+}
+
+/// `is_shifted`: the clock shows other times than those of `span`, so their phases are not known.
+pub fn open(
+    instruments: Vec<Instrument>,
+    generated: Generated,
+    span: Range<Stamp>,
+    is_shifted: bool,
+    shape: BookShape,
+) -> GeneratedRecording {
     let mut listings = Vec::new();
     let mut models = Vec::new();
-    let mut paths = Vec::new();
-    for pair in &market.named {
-        let is_meant = |other: &Instrument| other.definition.symbol.as_str() == pair.symbol();
-        // A symbol that is named twice is gone the second time.
-        let Some(instrument) = known.remove(&pair.symbol()) else { continue };
-        let instrument = with_flags(instrument, funding_rate);
-        let configured = config.venue.instruments.iter().find(|other| is_meant(other));
-        let mut definition = configured.unwrap_or(&instrument).definition;
-        if definition.reference_price.is_zero() {
-            definition.reference_price = instrument.definition.reference_price;
-        }
-        let model = first_model(&definition, market.generated(false), span.start);
+    let mut prices = Vec::new();
+    for instrument in &instruments {
+        let generated = Generated { is_stock: instrument.has_trading_days(), ..generated };
+        let model = first_model(&instrument.definition, generated, span.start);
         let model = PriceModel { origin: RECORDED_ORIGIN, ..model.in_series(RECORDED_SERIES) };
-        let path = PricePath::new(model, &definition);
-        listings.push(listing(pair, &path, &instrument));
-        instruments.push(Instrument { definition, ..instrument });
+        let path = PricePath::new(model, &instrument.definition);
+        listings.push(listing(&path, instrument));
         models.push(model);
-        paths.push(path);
+        prices.push(GeneratedPrices {
+            path,
+            calendar: trading_calendar(instrument).filter(|_| !is_shifted),
+        });
     }
-    let recording = Recording::generated(listings, paths, span, shape);
-    Ok(GeneratedRecording { recording, instruments, models })
+    let recording = Recording::generated(listings, prices, span, shape);
+    GeneratedRecording { recording, instruments, models }
 }
 
 fn with_flags(mut instrument: Instrument, funding_rate: Option<i64>) -> Instrument {
@@ -83,14 +136,15 @@ fn with_flags(mut instrument: Instrument, funding_rate: Option<i64>) -> Instrume
     Instrument { history_seed: None, source: Source::Flag("mirror".to_owned()), ..instrument }
 }
 
-fn listing(pair: &Pair, path: &PricePath, instrument: &Instrument) -> Listing {
+fn listing(path: &PricePath, instrument: &Instrument) -> Listing {
     let model = path.model();
+    let Instrument { definition, contract, .. } = instrument;
     Listing {
         venue: "generated".to_owned(),
-        market: if pair.is_contract { USDM } else { "spot" }.to_owned(),
-        symbol: pair.name(),
-        base: pair.base.clone(),
-        quote: pair.quote.clone(),
+        market: if contract.is_some() { USDM } else { "spot" }.to_owned(),
+        symbol: contract.map_or(definition.symbol, |terms| terms.name).to_string(),
+        base: definition.base.to_string(),
+        quote: contract.map_or(definition.quote, |terms| terms.margin_asset).to_string(),
         multiplier: 1,
         tick: model.tick,
         lot: model.step,

@@ -4,6 +4,7 @@
 pub mod contracts;
 pub mod demo;
 pub mod demo_account;
+pub mod demo_stocks;
 pub mod fetch;
 pub mod generated_recording;
 pub mod instruments;

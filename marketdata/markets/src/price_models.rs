@@ -62,11 +62,11 @@ pub fn first_model(
     generated: Generated,
     time: Stamp,
 ) -> PriceModel {
-    let Generated { seed, volatility, trend, has_book } = generated;
-    let SyntheticHistory { seed, price, tick, step, volume_per_second } =
+    let Generated { seed, volatility, trend, has_book, .. } = generated;
+    let SyntheticHistory { price, tick, step, volume_per_second, .. } =
         history::of(definition, seed);
     PriceModel {
-        seed,
+        seed: generated.model_seed(),
         origin: time,
         price,
         time,
@@ -163,7 +163,10 @@ impl Planner<'_> {
         let moving = self.demo.map(|(_, market)| market).filter(|market| market.moves);
         // The symbols of earlier starts follow the flags too, so that cross rates stay consistent.
         for (symbol, model) in &self.state.price_models {
-            let prices = moving.map(|market| Prices::Generated(market.generated(model.has_book)));
+            let is_stock = model.is_stock();
+            let prices = moving.map(|market| {
+                Prices::Generated(Generated { is_stock, ..market.generated(model.has_book) })
+            });
             all.insert(symbol, (&self.state.instruments[symbol], prices.unwrap_or_default()));
         }
         for Instrument { definition, prices, .. } in
@@ -174,7 +177,10 @@ impl Planner<'_> {
         let named = moving.map(DemoMarket::named_symbols).unwrap_or_default();
         for instrument in &self.configured.instruments {
             let prices = match moving.filter(|_| self.gets_demo_prices(instrument, &named)) {
-                Some(market) => Prices::Generated(market.generated(true)),
+                Some(market) => Prices::Generated(Generated {
+                    is_stock: instrument.has_trading_days(),
+                    ..market.generated(true)
+                }),
                 None => instrument.prices,
             };
             all.insert(&instrument.definition.symbol, (&instrument.definition, prices));
@@ -211,10 +217,10 @@ impl Planner<'_> {
         definition: &InstrumentDefinition,
         generated: Generated,
     ) -> PriceModel {
-        let Generated { seed, volatility, trend, has_book } = generated;
-        let with_settings = |model| {
-            self.with_series(PriceModel { seed: seed.into(), volatility, trend, has_book, ..model })
-        };
+        let Generated { volatility, trend, has_book, .. } = generated;
+        let seed = generated.model_seed();
+        let with_settings =
+            |model| self.with_series(PriceModel { seed, volatility, trend, has_book, ..model });
         // The price has moved during the stop. A model with a new time lets the engine treat that as a jump, which
         // matters for the price band of a book of orders, and for liquidations.
         let has_jumped = self.is_single_node

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
+use protocol::calendar::TradingCalendar;
 use protocol::command::{DefineInstrument, OrderRequest, Origin};
 use protocol::event::CommandBegan;
 use protocol::futures::{PositionChanged, SettleFunding};
@@ -36,6 +37,7 @@ pub(crate) struct Mirror {
     pub(crate) depth: u32,
     pub(crate) policy: Option<MirrorPolicy>,
     pub(crate) definition: Option<Box<InstrumentDefinition>>,
+    pub(crate) calendar: Option<Box<TradingCalendar>>,
     /// Its tick changes with that of its recording.
     pub(crate) follows_tick: bool,
     /// The venue does not trade the symbol, so the mirror is withdrawn.
@@ -81,6 +83,8 @@ pub(crate) struct ExchangeState {
     pub(crate) listings: BTreeMap<InstrumentId, usize>,
     /// All contracts of the venue, mirrored or not.
     pub(crate) contracts: BTreeMap<InstrumentId, SourceContract>,
+    /// The next change of phase of any mirror. It is outdated once the clock has reached it.
+    pub(crate) next_phase: Stamp,
     pub(crate) margins: Margins,
     pub(crate) in_flight: VecDeque<InFlightUpdate>,
     pub(crate) completed: u64,
@@ -140,6 +144,11 @@ impl ExchangeState {
                 self.mirrors[listing].definition.iter_mut().for_each(|own| own.status = it.status);
                 self.incomplete
                     .extend((!is_own && it.status == InstrumentStatus::Trading).then_some(listing));
+            }
+            Event::TradingCalendarSet(set) => {
+                let Some(listing) = listing(set.instrument) else { return };
+                self.mirrors[listing].calendar = Some(Box::new(set.calendar));
+                self.next_phase = Stamp(0);
             }
             Event::GatewayAdmitted(it) if it.slot == LEADER_SLOT => {
                 let origin =

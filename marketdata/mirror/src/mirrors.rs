@@ -106,6 +106,7 @@ impl Mirrors {
             command_kind: 0,
             listings: BTreeMap::new(),
             contracts: BTreeMap::new(),
+            next_phase: Stamp(0),
             margins: Margins::default(),
             in_flight: VecDeque::new(),
             completed: 0,
@@ -290,6 +291,18 @@ impl Mirrors {
     /// The next time at which [`Mirrors::pass_time`] has work, if no update comes first.
     pub(crate) fn next_due(&self) -> Stamp {
         self.earliest(|contract, mirror| contract.next_due(fallback(mirror)))
+    }
+
+    /// The first change after `now` in the calendar of any mirror.
+    pub(crate) fn next_phase(&mut self, now: Stamp) -> Stamp {
+        if self.exchange.next_phase <= now {
+            let calendars =
+                self.exchange.mirrors.iter().filter_map(|mirror| mirror.calendar.as_ref());
+            let changes = calendars.filter_map(|calendar| calendar.next_change(now, |_| true));
+            self.exchange.next_phase =
+                changes.map(|change| change.at).min().unwrap_or(Stamp::NEVER);
+        }
+        self.exchange.next_phase
     }
 
     pub(crate) fn next_funding(&self) -> Stamp {

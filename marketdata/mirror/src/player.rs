@@ -123,9 +123,11 @@ impl Player {
         let due = self.mirrors.next_due().min(next_message.unwrap_or(Stamp::NEVER));
         self.mirrors.is_batching = speed == Speed::MAX;
         let limit = self.next_boundary(speed).min(due.max(self.time)).min(until);
-        let limit = limit.min(jumped_to.unwrap_or(Stamp::NEVER));
+        let next_phase = self.mirrors.next_phase(self.time);
+        let limit = limit.min(jumped_to.unwrap_or(Stamp::NEVER)).min(next_phase);
         let (ahead, timing) = match speed {
-            Speed::MAX => self.play_ahead(limit)?,
+            // A trade must be played in the phase of its own time.
+            Speed::MAX => self.play_ahead(limit.min(Stamp(next_phase.0 - 1)))?,
             _ => (None, Timing::OnTime),
         };
         let full = ahead.filter(|_| timing == Timing::NextCommand);
@@ -164,7 +166,8 @@ impl Player {
                 self.run_on()?;
             }
         }
-        if has_reached_orders || self.mirrors.sent() - self.drained >= BATCH {
+        // A change of phase fills and expires local orders too.
+        if has_reached_orders || time == next_phase || self.mirrors.sent() - self.drained >= BATCH {
             self.settle()?;
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! Generated prices in place of a file: one trade a second for each symbol.
+//! Generated prices in place of a file: one trade a second for each symbol, and one a minute while its market is closed.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -6,15 +6,32 @@ use std::sync::Arc;
 use anyhow::Result;
 use feed::update::{Change, Listing, MarketUpdate};
 use generator::PricePath;
+use protocol::calendar::TradingCalendar;
 use protocol::synthetic::SourcePoint;
-use protocol::{SECOND_NS, Stamp};
+use protocol::{MINUTE_NS, SECOND_NS, Stamp};
 
 use crate::part::{Part, UpdateIterator};
+
+/// The prices of one listing.
+pub struct GeneratedPrices {
+    pub path: PricePath,
+    pub calendar: Option<TradingCalendar>,
+}
+
+impl GeneratedPrices {
+    /// Whether the calendar takes no orders throughout the minute that begins now.
+    fn is_closed(&self, minute: Stamp) -> bool {
+        self.calendar.as_ref().is_some_and(|calendar| {
+            let has_change = calendar.status_due(minute, Stamp(minute.0 + MINUTE_NS - 1)).is_some();
+            !has_change && calendar.status_at(minute).is_some_and(|status| !status.accepts_orders())
+        })
+    }
+}
 
 pub(crate) struct GeneratedTrades {
     pub(crate) listings: Vec<Listing>,
     /// One for each listing.
-    pub(crate) paths: Vec<PricePath>,
+    pub(crate) prices: Vec<GeneratedPrices>,
     pub(crate) span: Range<Stamp>,
 }
 
@@ -28,13 +45,20 @@ impl Part for GeneratedTrades {
     }
 
     fn updates(self: Arc<Self>, _: u64) -> Result<UpdateIterator> {
-        let count = self.paths.len();
+        let count = self.prices.len();
+        let mut is_closed = vec![false; count];
         let times = (self.span.start.0..self.span.end.0).step_by(SECOND_NS as usize);
         let steps = times.flat_map(move |time| (0..count).map(move |index| (Stamp(time), index)));
-        Ok(Box::new(steps.map(move |(time, listing)| {
-            let SourcePoint { taker, price, quantity, .. } = self.paths[listing].trade(time);
+        Ok(Box::new(steps.filter_map(move |(time, listing)| {
+            let prices = &self.prices[listing];
+            if time.0.is_multiple_of(MINUTE_NS) {
+                is_closed[listing] = prices.is_closed(time);
+            } else if is_closed[listing] && time.0 + SECOND_NS < self.span.end.0 {
+                return None;
+            }
+            let SourcePoint { taker, price, quantity, .. } = prices.path.trade(time);
             let changes = vec![Change::Trade { taker, price, quantity }];
-            Ok(MarketUpdate { listing, time, update_id: 0, changes })
+            Some(Ok(MarketUpdate { listing, time, update_id: 0, changes }))
         })))
     }
 }

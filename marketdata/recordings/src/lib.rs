@@ -46,6 +46,7 @@ pub use contracts::uncovered;
 pub use convert::{convert, write_compact};
 pub use date::{DateOrder, Zone};
 pub use formats::statement::TableStatement;
+pub use generated::GeneratedPrices;
 pub use info::info;
 pub use interval::Interval;
 pub use known_depth::known_prices;

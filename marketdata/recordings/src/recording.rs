@@ -9,7 +9,6 @@ use anyhow::{Context, Result, bail, ensure};
 use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
 use feed::update::{Detail, Listing, MarketUpdate};
-use generator::PricePath;
 use protocol::Stamp;
 use protocol::synthetic::BookShape;
 
@@ -22,7 +21,7 @@ use crate::files::Files;
 use crate::filters;
 use crate::formats::number::divisor;
 use crate::gaps::WithGaps;
-use crate::generated::GeneratedTrades;
+use crate::generated::{GeneratedPrices, GeneratedTrades};
 use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, UpdateIterator};
 use crate::path::{Expanded, with_depth};
@@ -62,10 +61,10 @@ impl Recording {
         findings.rejections.into_iter().next().map_or(recording, Err)
     }
 
-    /// A recording of generated prices. `paths` has those of each listing, and `span` is not empty.
+    /// A recording of generated prices. `prices` has those of each listing, and `span` is not empty.
     pub fn generated(
         listings: Vec<Listing>,
-        paths: Vec<PricePath>,
+        prices: Vec<GeneratedPrices>,
         span: Range<Stamp>,
         shape: BookShape,
     ) -> Recording {
@@ -81,7 +80,7 @@ impl Recording {
             parts: vec![NamedPart {
                 name: "generated prices".to_owned(),
                 listing_indices: (0..listings.len()).map(Some).collect(),
-                part: Arc::new(GeneratedTrades { listings, paths, span }),
+                part: Arc::new(GeneratedTrades { listings, prices, span }),
             }],
         }
     }

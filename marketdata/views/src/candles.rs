@@ -193,12 +193,17 @@ impl Candles {
         offset_minutes: i32,
     ) -> Selection {
         let (calendar, now) = (Calendar::new(interval, offset_minutes), now.max(self.latest));
+        let mut gaps = self.stops.periods(&calendar);
+        if let Some(Earlier::Synthetic(history)) = &self.earlier {
+            gaps.extend(history.closed_periods(&calendar));
+            gaps.sort_by_key(|gap| gap.start);
+        }
         Selection {
             calendar,
             start: start.map(|start| calendar.index_from(start)),
             until: calendar.index(end.map_or(now, |end| end.min(now))) + 1,
             limit: limit as u64,
-            gaps: self.stops.periods(&calendar),
+            gaps,
         }
     }
 

@@ -20,6 +20,7 @@ mod earlier;
 mod feed;
 mod feed_updates;
 mod history;
+mod hours;
 mod interval;
 mod market;
 pub mod mirror;

@@ -7,6 +7,7 @@ use crate::candles::Candles;
 use crate::contract::{Contract, ContractPast, PriceSeries};
 use crate::depth::Depth;
 use crate::earlier::Earlier;
+use crate::hours::Hours;
 use crate::interval::Interval;
 use crate::past::Past;
 use crate::pauses::{Pause, Pauses};
@@ -15,6 +16,7 @@ use crate::synthetic::SyntheticCandles;
 use crate::ticker::{self, AveragePrice, Ticker};
 use crate::trades::{TradeRow, Trades};
 use generator::PricePath;
+use protocol::calendar::TradingCalendar;
 use protocol::event::{AssetDefined, InstrumentDefined, Trade};
 use protocol::futures::ContractDefined;
 use protocol::instrument::AssetName;
@@ -26,6 +28,7 @@ use protocol::{
 };
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The public market data of all instruments.
 ///
@@ -69,6 +72,7 @@ pub struct Instrument {
     pub is_delisted: bool,
     /// Set if its calendar has trading days.
     pub day: Option<TradingDay>,
+    pub(crate) calendar: Option<Arc<TradingCalendar>>,
     /// `None` for a spot symbol.
     pub contract: Option<Box<Contract>>,
     pub price_model: Option<Box<PriceModelSet>>,
@@ -98,6 +102,7 @@ impl Market {
             candles: Candles::new(history.candles),
             reference: it.reference.clone(),
             contract: it.contract.clone(),
+            calendar: it.calendar.clone(),
             price_model: None,
             ..*it
         };
@@ -201,6 +206,11 @@ impl Market {
                     && instrument.price_model.is_none()
                 {
                     instrument.remove_synthetic_history();
+                }
+            }
+            Event::TradingCalendarSet(set) => {
+                if let Some(instrument) = self.instrument_mut(set.instrument) {
+                    instrument.set_calendar(&set.calendar);
                 }
             }
             Event::TradingDaySet(set) => {
@@ -454,6 +464,7 @@ impl Instrument {
             delists_at: None,
             is_delisted: false,
             day: None,
+            calendar: None,
             contract: None,
             price_model: None,
         }
@@ -470,7 +481,16 @@ impl Instrument {
         }
     }
 
-    fn set_synthetic_history(&mut self, candles: Box<SyntheticCandles>) {
+    fn set_calendar(&mut self, calendar: &TradingCalendar) {
+        self.calendar = calendar.has_day_ends().then(|| Arc::new(*calendar));
+        self.candles.pauses.set_calendar(self.calendar.as_ref());
+        if let Some(Earlier::Synthetic(history)) = &mut self.candles.earlier {
+            history.set_calendar(self.calendar.as_ref());
+        }
+    }
+
+    fn set_synthetic_history(&mut self, mut candles: Box<SyntheticCandles>) {
+        candles.set_calendar(self.calendar.as_ref());
         self.candles.earlier = Some(Earlier::Synthetic(candles));
         self.set_contract_past(ContractPast { prices: None, fundings: None });
     }
@@ -496,7 +516,8 @@ impl Instrument {
         if let Some((from, until)) = self.candles.pauses.uncovered(from, now)
             && let Some(path) = self.price_path()
         {
-            self.candles.pauses.push(Pause { from, until, path });
+            let hours = Hours::of(path.model(), self.calendar.as_ref());
+            self.candles.pauses.push(Pause { from, until, path, hours });
         }
     }
 

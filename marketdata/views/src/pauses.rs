@@ -2,11 +2,14 @@
 //! the candles of those times are generated when they are read.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use generator::PricePath;
+use protocol::calendar::TradingCalendar;
 use protocol::{MINUTE_NS, Price, Stamp};
 
 use crate::bar::Bar;
+use crate::hours::Hours;
 use crate::synthetic::generated_bar;
 use crate::trades::push_bounded;
 
@@ -14,11 +17,12 @@ use crate::trades::push_bounded;
 const PAUSES_MAX: usize = 1_000;
 
 /// Both times are on full seconds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Pause {
     pub(crate) from: Stamp,
     pub(crate) until: Stamp,
     pub(crate) path: PricePath,
+    pub(crate) hours: Hours,
 }
 
 /// The newest pauses. **Invariants:** each begins at or after the end of the one before it.
@@ -46,6 +50,12 @@ impl Pauses {
         fits
     }
 
+    pub(crate) fn set_calendar(&mut self, calendar: Option<&Arc<TradingCalendar>>) {
+        for pause in &mut self.0 {
+            pause.hours = Hours::of(pause.path.model(), calendar);
+        }
+    }
+
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Pause> {
         self.0.iter()
     }
@@ -57,13 +67,21 @@ impl Pauses {
 
     /// The price at a time within a pause.
     pub(crate) fn price_at(&self, time: Stamp) -> Option<Price> {
-        self.overlapping(time, time).next().map(|pause| pause.path.price(time))
+        self.overlapping(time, time)
+            .next()
+            .map(|pause| pause.path.price(pause.hours.last_open(time)))
     }
 
     /// Adds what was generated from `open` to `end` to the bar of that time's trades.
     pub(crate) fn complete(&self, traded: Option<Bar>, open: Stamp, end: Stamp) -> Option<Bar> {
         self.overlapping(open, end).fold(traded, |bar, pause| {
-            let generated = generated_bar(&pause.path, pause.from.max(open), pause.until.min(end));
+            let generated = generated_bar(
+                &pause.path,
+                &pause.hours,
+                pause.from.max(open),
+                pause.until.min(end),
+            );
+            let Some(generated) = generated else { return bar };
             let Some(before) = bar else { return Some(generated) };
             let mut all = before;
             all.merge(&generated);

@@ -8,6 +8,7 @@ use crate::bar::Bar;
 use crate::candles::{Candles, EvictedBar};
 use crate::contract::{Contract, Funding, PositionsSample};
 use crate::earlier::Earlier;
+use crate::hours::Hours;
 use crate::interval::Interval;
 use crate::market::{Instrument, Market};
 use crate::past::PastCandles;
@@ -18,6 +19,7 @@ use crate::stops::Stop;
 use crate::trades::{AggregateTrade, TradeRow};
 use generator::PricePath;
 use history_files::{FrozenLists, SavedFiles, SavedLists};
+use protocol::calendar::TradingCalendarSet;
 use protocol::event::{
     AssetDefined, BookChanged, DelistingScheduled, InstrumentDefined, InstrumentDelisted,
     SyntheticHistorySet, TradingRulesSet,
@@ -283,7 +285,7 @@ fn reference(writer: &mut Writer, instrument: &Instrument) {
 fn listing(writer: &mut Writer, it: &Instrument) {
     let instrument = it.id;
     it.candles.stops.iter().for_each(|stop| writer.write(&StopState { instrument, stop: *stop }));
-    for &Pause { from, until, ref path } in it.candles.pauses.iter() {
+    for &Pause { from, until, ref path, .. } in it.candles.pauses.iter() {
         writer.write(&PauseState { instrument, from, until, model: *path.model() });
     }
     match &it.candles.earlier {
@@ -295,6 +297,10 @@ fn listing(writer: &mut Writer, it: &Instrument) {
     }
     if let Some(set) = &it.price_model {
         writer.write(&**set);
+    }
+    // It gives their hours to the pauses and the history above.
+    if let Some(&calendar) = it.calendar.as_deref() {
+        writer.write(&TradingCalendarSet { instrument, calendar });
     }
     if let Some(day) = it.day {
         writer.write(&TradingDaySet { instrument, day });
@@ -359,7 +365,7 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
             let PauseState { instrument, from, until, model } = view.decode()?;
             market.instrument_mut(instrument).is_some_and(|instrument| {
                 let path = PricePath::new(model, &instrument.definition);
-                instrument.candles.pauses.push(Pause { from, until, path })
+                instrument.candles.pauses.push(Pause { from, until, path, hours: Hours::default() })
             })
         }
         PriceModelSet::KIND => {
@@ -373,6 +379,7 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
         | FundingSettled::KIND
         | DelistingScheduled::KIND
         | TradingDaySet::KIND
+        | TradingCalendarSet::KIND
         | InstrumentDelisted::KIND => {
             market.apply(&Event::decode(view)?, Stamp(0));
             true

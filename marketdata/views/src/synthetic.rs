@@ -1,27 +1,47 @@
 //! A synthetic history: candles for the time before an instrument's first trade, generated when they are read. All
 //! intervals and tickers agree, because they summarize the same price path.
 
+use std::ops::Range;
+use std::sync::{Arc, OnceLock};
+
 use generator::{GeneratedCandle, PricePath};
+use protocol::calendar::TradingCalendar;
 use protocol::event::SyntheticHistorySet;
 use protocol::instrument::SyntheticHistory;
 use protocol::price_model::PriceModel;
 use protocol::{Amount, InstrumentDefinition, Price, SCALE, SECOND_NS, Stamp, TradeId};
 
 use crate::bar::Bar;
+use crate::hours::Hours;
+use crate::interval::Calendar;
 
 const LENGTH_NS: u64 = 1_280 * 86_400 * SECOND_NS;
 
 /// The candles of a synthetic history. It ends at the time of its model.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Eq)]
 pub(crate) struct SyntheticCandles {
     path: PricePath,
+    hours: Hours,
+    /// The sessions of the whole history. They take milliseconds to compute, and most are never needed.
+    sessions: OnceLock<Vec<Range<Stamp>>>,
     /// `None` if it comes from the instrument's price model.
     pub(crate) event: Option<SyntheticHistorySet>,
 }
 
+impl PartialEq for SyntheticCandles {
+    fn eq(&self, other: &Self) -> bool {
+        self.path == other.path && self.hours == other.hours && self.event == other.event
+    }
+}
+
 impl SyntheticCandles {
     pub(crate) fn of_model(model: PriceModel, definition: &InstrumentDefinition) -> Box<Self> {
-        Box::new(SyntheticCandles { path: PricePath::new(model, definition), event: None })
+        Box::new(SyntheticCandles {
+            path: PricePath::new(model, definition),
+            hours: Hours::default(),
+            sessions: OnceLock::new(),
+            event: None,
+        })
     }
 
     pub(crate) fn of_event(
@@ -41,7 +61,27 @@ impl SyntheticCandles {
             trend: 0,
             has_book: false,
         };
-        Box::new(SyntheticCandles { path: PricePath::new(model, definition), event: Some(event) })
+        Box::new(SyntheticCandles { event: Some(event), ..*Self::of_model(model, definition) })
+    }
+
+    pub(crate) fn set_calendar(&mut self, calendar: Option<&Arc<TradingCalendar>>) {
+        self.hours = Hours::of(self.path.model(), calendar);
+        self.sessions = OnceLock::new();
+    }
+
+    /// The numbers of the periods in which the market was closed throughout, ascending.
+    pub(crate) fn closed_periods(&self, calendar: &Calendar) -> Vec<Range<u64>> {
+        let sessions =
+            self.sessions.get_or_init(|| self.hours.sessions(self.begins(), self.ends()).collect());
+        let mut closed = Vec::new();
+        let mut first = calendar.index(self.begins());
+        for session in sessions {
+            closed.push(first..calendar.index(session.start));
+            first = calendar.index_from(session.end);
+        }
+        closed.push(first..calendar.index(self.ends()));
+        closed.retain(|periods| !periods.is_empty());
+        closed
     }
 
     pub(crate) fn begins(&self) -> Stamp {
@@ -56,18 +96,30 @@ impl SyntheticCandles {
 
     /// Returns the last price before `stamp`, which is on a full second.
     pub(crate) fn price_before(&self, stamp: Stamp) -> Price {
-        self.path.price(stamp.clamp(self.begins(), self.ends()))
+        self.path.price(self.hours.last_open(stamp.clamp(self.begins(), self.ends())))
     }
 
     /// Returns the bar from `open` to `end`, or `None` if the history has no part in that time.
     pub(crate) fn bar(&self, open: Stamp, end: Stamp) -> Option<Bar> {
         let from = open.max(self.begins());
         let until = end.min(self.ends());
-        (from < until).then(|| Bar { open_stamp: open, ..generated_bar(&self.path, from, until) })
+        Some(Bar { open_stamp: open, ..generated_bar(&self.path, &self.hours, from, until)? })
     }
 }
 
-pub(crate) fn generated_bar(path: &PricePath, from: Stamp, until: Stamp) -> Bar {
+/// `None` if the market was closed all that time.
+pub(crate) fn generated_bar(
+    path: &PricePath,
+    hours: &Hours,
+    from: Stamp,
+    until: Stamp,
+) -> Option<Bar> {
+    Bar::merged(
+        hours.sessions(from, until).map(|session| session_bar(path, session.start, session.end)),
+    )
+}
+
+fn session_bar(path: &PricePath, from: Stamp, until: Stamp) -> Bar {
     let candle = path.candle(from, until);
     let volume = candle.bought + candle.sold;
     Bar {

@@ -1,16 +1,13 @@
 """Each test file has its own demo. Account A uses the protocol under test, and account B trades with it by REST."""
 
-import time
-
 import pytest
 from support.exchange import demo
 from support.loopback import only_loopback
 from support.quiet_market import QuietMarket
-from support.wait import until
+from support.wait import away_from_midnight
 
 pytest.register_assert_rewrite("fix_binance_clients", "itch_feed", "itch_receiver", "sbe_codec", "sbe_messages")
 
-DAY_SECONDS = 86_400
 # The longest time that the tests of one file take on a loaded machine.
 FILE_SECONDS = 180
 
@@ -18,7 +15,7 @@ FILE_SECONDS = 180
 @pytest.fixture(scope="module")
 def exchange(binary, tmp_path_factory):
     # ITCH and QuickFIX begin a new session at midnight UTC, and the tests expect only one.
-    until(lambda: time.time() % DAY_SECONDS < DAY_SECONDS - FILE_SECONDS, "midnight UTC", 2 * FILE_SECONDS)
+    away_from_midnight(FILE_SECONDS)
     with demo(binary, tmp_path_factory.mktemp("demo") / "data") as exchange:
         yield exchange
 

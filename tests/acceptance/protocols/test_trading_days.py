@@ -3,7 +3,6 @@
 import json
 import shutil
 import subprocess
-import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
@@ -17,9 +16,8 @@ from quickfix_client import Client
 from support.commands import run
 from support.exchange import reserved_port, serve
 from support.rest import Admin, Rest
-from support.wait import until
+from support.wait import away_from_midnight, until
 
-DAY_SECONDS = 86_400
 SECONDS_MAX = 300
 OPENING_BALANCES = {"USD": 1_000_000, "ACME": 10_000}
 CONFIGURATION = """
@@ -52,7 +50,7 @@ def together(function, items):
 
 @pytest.fixture
 def nodes(binary, tmp_path):
-    until(lambda: time.time() % DAY_SECONDS < DAY_SECONDS - SECONDS_MAX, "midnight UTC", 2 * SECONDS_MAX)
+    away_from_midnight(SECONDS_MAX)
     with ExitStack() as stack:
         addresses = [f"127.0.0.1:{stack.enter_context(reserved_port())}" for _ in range(6)]
         file = tmp_path / "stocks.toml"

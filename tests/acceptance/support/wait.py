@@ -21,6 +21,11 @@ def until(condition: Callable[[], T | None], what: str, timeout: float = TIMEOUT
     return result
 
 
+def away_from_midnight(seconds: float) -> None:
+    """Waits until the UTC day has begun, and has this long to go."""
+    until(lambda: 5 < time.time() % 86_400 < 86_400 - seconds, "midnight UTC to pass", seconds + TIMEOUT_SECONDS)
+
+
 async def until_async(condition: Callable[[], Any], what: str, timeout: float = TIMEOUT_SECONDS) -> Any:
     """Like `until`, but other tasks run meanwhile. `condition` may be an async function."""
     deadline = time.monotonic() + timeout

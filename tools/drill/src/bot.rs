@@ -27,9 +27,6 @@ use crate::tap::Recorder;
 const NODES: usize = 3;
 /// The accounts whose keys the bot gets.
 const ACCOUNTS: [&str; 2] = ["demo-a", "demo-b"];
-/// Traded by the demo's bots, too.
-const SYMBOL: &str = "BTCUSDT";
-const BASE_ASSET: &str = "BTC";
 const SEED: u64 = 7;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// A cluster needs longer than this for an order.
@@ -86,7 +83,13 @@ fn run(
         (Scratch::new()?, platform::temporary::folder("outcry-drill-bot-")?);
     eprintln!("drill: {NODES} nodes start");
     let mirrors = &vec![args.mirrors.clone(); NODES];
-    let layout = Layout { mirrors, ..scratch.layout(NODES, faketime) };
+    let layout = Layout {
+        stocks: args.stocks,
+        config: args.config.as_deref(),
+        has_market: true,
+        mirrors,
+        ..scratch.layout(NODES, faketime)
+    };
     let mut own = start_nodes(layout, &mut interrupt_check(signals))?;
     let contacts = own.client().clone();
     contacts.wait_for_all(interrupt_check(signals))?;
@@ -102,8 +105,7 @@ fn run(
     )?;
     let mut run = Run { process, recorder, signals, history: History::default() };
     run.history.patience = args.patience * 1_000;
-    run.history.facts.assets.insert(SYMBOL.to_owned(), BASE_ASSET.to_owned());
-    run.history.facts.assets.extend(own.mirrored().iter().cloned());
+    run.history.facts.assets.extend(own.bot_symbols().iter().cloned());
     let (every, patience) = (Duration::from_secs(args.every), Duration::from_secs(args.patience));
     eprintln!("drill: waiting for the bot's first request");
     run.wait_for_first_request(patience)?;
@@ -162,7 +164,7 @@ fn open_proxies(
         Connect::All => own.addresses().into_iter().map(direct).collect::<Result<_>>()?,
     };
     let http = |proxy: &LoadBalancer| format!("http://{}", proxy.address);
-    let symbol = own.mirrored().first().map_or(SYMBOL, |it| &it.0);
+    let (symbol, _) = own.bot_symbols().first().context("the drill has no symbol")?;
     let mut environment = Environment::new(&http(proxies.first().context("no nodes")?), symbol);
     for (proxy, number) in proxies.iter().zip(1..).filter(|_| connect == Connect::All) {
         environment.address(&format!("_{number}"), &http(proxy));

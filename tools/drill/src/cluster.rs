@@ -101,8 +101,8 @@ pub trait ManagedCluster: DrillCluster {
     /// The key of an account.
     fn key_of(&self, account: &str) -> Result<Credentials>;
 
-    /// The name and the base asset of each mirrored symbol.
-    fn mirrored(&self) -> &[(String, String)];
+    /// The name and the base asset of each symbol that has a market, the mirrored ones first.
+    fn bot_symbols(&self) -> &[(String, String)];
 
     /// Starts nodes that cannot serve without each other, and returns when all do.
     fn start_together(
@@ -131,6 +131,12 @@ pub struct Layout<'a> {
     /// The folder for their shared memory.
     pub shared: &'a Path,
     pub count: usize,
+    /// Whether the symbols are stocks.
+    pub stocks: bool,
+    /// A configuration file whose instruments replace those of the demo.
+    pub config: Option<&'a Path>,
+    /// Whether stocks or configured instruments get generated prices and books.
+    pub has_market: bool,
     /// The number of symbols that the traders use.
     pub symbols: usize,
     /// The path of libfaketime, if their clocks are to be set.

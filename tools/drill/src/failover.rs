@@ -132,7 +132,15 @@ impl<'a> FailoverDrill<'a> {
                 let mirrors = &mirror.flags();
                 let symbols = traders::symbols_for(args.load);
                 start(
-                    Layout { symbols, encryption, has_feed, has_fix: true, mirrors, ..layout },
+                    Layout {
+                        stocks: args.stocks,
+                        symbols,
+                        encryption,
+                        has_feed,
+                        has_fix: true,
+                        mirrors,
+                        ..layout
+                    },
                     check,
                 )?
             }

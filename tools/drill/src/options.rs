@@ -12,6 +12,12 @@ use crate::fault::Faults;
 
 #[derive(Debug, Args)]
 pub struct DrillBot {
+    /// Trade stocks in place of crypto pairs
+    #[arg(long)]
+    pub stocks: bool,
+    /// Trade the instruments of this configuration file, with generated prices and around the clock
+    #[arg(long, value_name = "FILE", conflicts_with = "stocks", value_parser = path_parser())]
+    pub config: Option<PathBuf>,
     /// Which addresses the bot gets in BASE_HTTP and BASE_WS
     #[arg(long, value_enum, default_value = "one")]
     pub connect: Connect,
@@ -60,6 +66,9 @@ pub struct MirrorFlags {
 
 #[derive(Debug, Args)]
 pub struct Failover {
+    /// Trade stocks in place of crypto pairs
+    #[arg(long, conflicts_with = "cluster")]
+    pub stocks: bool,
     /// Number of nodes; with 1, the drill measures a crash and restart
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     pub nodes: u8,
@@ -95,6 +104,9 @@ pub struct Failover {
 
 #[derive(Debug, Args)]
 pub struct DrillStandby {
+    /// Trade stocks in place of crypto pairs
+    #[arg(long)]
+    pub stocks: bool,
     /// Number of nodes of the primary
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     pub nodes: u8,

@@ -83,6 +83,7 @@ impl Exchange {
         }
         command.args(options.symbols.iter().map(|symbol| format!("--symbols={symbol}")));
         command.args(options.prices.flags());
+        command.args(options.stocks.then_some("--stocks"));
         if !options.market.is_empty() {
             command.args(["--now", "--loop", "--own-clock", "--market"]).args(&options.market);
             if options.futures {

@@ -86,7 +86,7 @@ fn with_moving_market(options: &Certify) -> Certify {
     let mut moving = options.clone();
     if moving.market.is_empty() {
         moving.market.push(generated::RECORDING.into());
-        if moving.symbol.is_none() {
+        if moving.symbol.is_none() && !moving.symbols.is_empty() && !moving.stocks {
             moving.symbol = Some(venue::SYMBOL_DEFAULT.to_owned());
             moving.symbols.push(venue::SYMBOL_DEFAULT.to_owned());
         }

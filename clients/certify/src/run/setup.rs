@@ -73,6 +73,7 @@ impl Setup {
                 &serde_json::json!({ "next": first.to_string() }),
             )?;
         }
+        venue::keep_open(&exchange)?;
         let instruments = venue::instruments(&exchange, options)?;
         let market = Market::open(&exchange, &instruments, seed)?;
         let keys = venue::bot_accounts(&exchange, &instruments, scenario, &options.account)?;

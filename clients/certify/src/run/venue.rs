@@ -10,6 +10,7 @@ use anyhow::{Context, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bot_runner::account::AccountFlags;
 use bot_runner::account::KeyKind;
+use bot_runner::generated::hours_around_the_clock;
 use bot_runner::process::Environment;
 use protocol::{Amount, Price, Quantity, SCALE, hex};
 use ring::digest::{SHA256, digest};
@@ -18,6 +19,7 @@ use sdk::Credentials;
 use serde_json::{Value, json};
 
 use super::exchange::Exchange;
+use crate::clock::now;
 use crate::options::Certify;
 use crate::scenario::{Scenario, WHOLE};
 use crate::truth::{price_of, quantity_of};
@@ -116,7 +118,13 @@ pub(super) fn instruments(exchange: &Exchange, options: &Certify) -> Result<Vec<
     let given =
         options.symbol.as_ref().and_then(|it| it.split(':').next()).map(|it| it.replace('/', ""));
     let wanted = given.or_else(|| all.iter().find(|it| is_recorded(it)).map(|it| name(it)));
-    let wanted = wanted.unwrap_or_else(|| SYMBOL_DEFAULT.to_owned());
+    let mut stocks = stored
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter(|listed| listed["tradingDay"].is_object() && !options.futures);
+    let wanted =
+        wanted.or_else(|| stocks.next().map(name)).unwrap_or_else(|| SYMBOL_DEFAULT.to_owned());
     all.sort_by_key(|it| name(it) != wanted);
     all.truncate(SYMBOLS_MAX);
     let Some(own) = all.first().filter(|it| name(it) == wanted) else {
@@ -131,6 +139,33 @@ pub(super) fn instruments(exchange: &Exchange, options: &Certify) -> Result<Vec<
     let own = read(own)
         .with_context(|| format!("{wanted} has no price: give it a reference_price in --config"))?;
     Ok([own].into_iter().chain(all.iter().skip(1).filter_map(|it| read(it))).collect())
+}
+
+/// Opens the symbols that have trading hours for the next 24 hours, and lets their prices jump. Otherwise a verdict
+/// would depend on the time of day.
+pub(super) fn keep_open(exchange: &Exchange) -> Result<()> {
+    let hours = hours_around_the_clock(now() / 1_000 - 60);
+    let entries =
+        hours.map(|(time, status)| json!({ "days": "mon-sun", "time": time, "status": status }));
+    let all = exchange.admin("GET", "instruments", &Value::Null)?;
+    for listed in all.as_array().into_iter().flatten() {
+        if listed["hasCalendar"] != true {
+            continue;
+        }
+        let path =
+            format!("instruments/{}", sdk::encoded(listed["symbol"].as_str().unwrap_or_default()));
+        let calendar = json!({ "entries": entries, "dailyPriceLimit": "0" });
+        exchange.admin("PUT", &format!("{path}/calendar"), &calendar)?;
+        let rules =
+            json!({ "volatilityBand": "0", "volatilityMinutes": 0, "volatilityAuctionSeconds": 0 });
+        let path = format!("{path}/rules");
+        if price_of(&exchange.admin("GET", &path, &Value::Null)?["volatilityBand"])
+            .is_some_and(|band| !band.is_zero())
+        {
+            exchange.admin("PUT", &path, &rules)?;
+        }
+    }
+    Ok(())
 }
 
 /// Finds a symbol of the futures exchangeInfo among the instruments of the admin API.

@@ -392,7 +392,9 @@ fn listen_key_request(
     // The key of a web UI's session has no secret name, so only that session may use it.
     let key = match credentials.session.filter(|it| it.key == api_key) {
         Some(session) => Some(session_key(state, session)?),
-        None => state.accounts.keys.get(&api_key),
+        None => {
+            state.accounts.keys.get(&api_key).filter(|key| !key.may(key_permission::SIGNED_ONLY))
+        }
     };
     let key = key.filter(|it| it.may(key_permission::USER_DATA)).ok_or_else(ApiError::key)?;
     let (is_operator, listen_key) =

@@ -15,6 +15,7 @@ const SYMBOL_FORM: &str = "a symbol has two assets, in capital letters and digit
 pub(super) struct StartFlags {
     pub(super) is_recorded: bool,
     generated_symbols: Vec<String>,
+    example_stock: Option<String>,
 }
 
 impl StartFlags {
@@ -22,12 +23,16 @@ impl StartFlags {
         StartFlags {
             is_recorded: options.time != Time::Machine,
             generated_symbols: options.generated_symbols.clone(),
+            example_stock: options.example_stock.clone(),
         }
     }
 
     pub(super) fn missing_symbol(&self, symbol: &str, is_futures: bool) -> String {
         if symbol.starts_with('[') {
             return "one of these is missing: compare them with exchangeInfo".to_owned();
+        }
+        if let Some(stock) = &self.example_stock {
+            return format!("take a stock of /api/v3/exchangeInfo, such as {stock}");
         }
         let pair = match written_correctly(symbol) {
             Ok(pair) => Pair { is_contract: is_futures, ..pair },

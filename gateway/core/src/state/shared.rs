@@ -41,6 +41,8 @@ pub struct SharedState {
     pub snapshot_permits: Arc<Semaphore>,
     /// Set if this gateway plays generated markets. A symbol that nobody uses is played only once a minute.
     pub missed_prices: OnceLock<MissedPrices>,
+    /// What the start still waits for, while the gateway serves already.
+    pub start_condition: Mutex<Option<Box<dyn Fn() -> bool + Send>>>,
     /// The change of API keys that this gateway has last acknowledged to the engine.
     pub(super) keys_acknowledged: Mutex<Sequence>,
     pub(super) request_ids: Mutex<RequestIds>,
@@ -79,6 +81,7 @@ impl SharedState {
         Ok(SharedState {
             history: None,
             missed_prices: OnceLock::new(),
+            start_condition: Mutex::new(None),
             latency: Arc::new(Latency::new(since, stage_times, options.traced_orders)),
             console: Console::default(),
             request_log: RequestLog::new(&options),

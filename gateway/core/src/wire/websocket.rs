@@ -21,7 +21,7 @@ use crate::wire::http::error_response;
 const VERSION: &str = "13";
 const NO_UPGRADE: &str = "This path requires a WebSocket upgrade.";
 const NO_UPGRADE_OF_STREAM: &str = "This path requires a WebSocket upgrade. Over plain HTTP, request \
-    /stream/sse?streams=btcusdt@trade for spot, or /market/stream/sse for futures.";
+    /stream/sse?streams=<symbol>@trade for spot, or /market/stream/sse for futures.";
 
 /// A valid WebSocket upgrade request.
 pub struct UpgradeRequest {

@@ -213,7 +213,7 @@ impl Admin<'_> {
                 account: account.unwrap_or(AccountName::EMPTY),
                 key,
                 kind: it.kind,
-                permissions,
+                permissions: permissions | it.permissions & key_permission::SIGNED_ONLY,
                 material: it.material,
             }
         };

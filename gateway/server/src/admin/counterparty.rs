@@ -25,6 +25,8 @@ const QUOTE_PREFIX: &str = "set-price-";
 const SPOT_VALUE_MAX: u128 = 10_000_000;
 const CONTRACT_VALUE_MAX: u128 = 1_000_000;
 const QUANTITY_MAX: u64 = 1_000_000_000 * SCALE;
+const INTERRUPTED: &str = "the price has left the volatility band, so an auction has begun: end it with \
+                           `outcry phase trading`, and move in smaller steps";
 
 pub(super) type Result<T> = std::result::Result<T, ApiError>;
 
@@ -144,7 +146,13 @@ impl Counterparty {
             .into(),
             false => NewOrder { envelope, request, dry_run: false }.into(),
         };
-        self.admin().submit(command).await.map_err(|error| {
+        let submitted = self.admin().submit(command).await;
+        if self.read(|_, instrument| instrument.definition.status)?
+            == InstrumentStatus::VolatilityAuction
+        {
+            return Err(rejection(409, INTERRUPTED));
+        }
+        submitted.map_err(|error| {
             if error.code == -1000 { order_rejected(&error.message) } else { error }
         })?;
         self.read(|views, _| {

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use gateway_core::error::ApiError;
 use generator::scaled;
+use marketdata::Instrument;
 use protocol::price_model::SetPriceModel;
 use protocol::{Envelope, Price};
 
@@ -46,6 +47,7 @@ impl Admin<'_> {
                 [filter.min.max(filter.tick), highest].map(|price| short(price.0)).join(" to ");
             return Err(rejection(400, format!("price: {symbol} has prices from {range}")));
         }
+        check_daily_limit(moved, target)?;
         let now = now(&core);
         let current = path.model_at(now).price;
         let mut commands = Vec::new();
@@ -84,6 +86,10 @@ impl Admin<'_> {
         let core = self.core()?;
         let instrument = find_instrument(&core.views, symbol)?;
         let Some(path) = instrument.price_path() else { return Ok(true) };
+        // The trade comes at the end of the auction, which the move itself may have begun.
+        if instrument.definition.status.is_auction() {
+            return Ok(true);
+        }
         let traded = instrument.candles.latest();
         let Some(last) = instrument.last_price().filter(|_| traded >= path.model().time) else {
             return Ok(false);
@@ -91,4 +97,16 @@ impl Admin<'_> {
         let generated = path.price(traded).0;
         Ok(last.0.abs_diff(generated) <= generated / NEAR_PARTS + path.model().tick.0)
     }
+}
+
+pub(super) fn check_daily_limit(instrument: &Instrument, target: Price) -> Result<(), ApiError> {
+    let Some(day) = instrument.day.filter(|day| !day.highest_price.is_zero()) else {
+        return Ok(());
+    };
+    if (day.lowest_price..=day.highest_price).contains(&target) {
+        return Ok(());
+    }
+    let [lowest, highest] = [day.lowest_price.0, day.highest_price.0].map(short);
+    let symbol = instrument.symbol();
+    Err(rejection(409, format!("the daily limit of {symbol} allows {lowest} to {highest}")))
 }

@@ -145,6 +145,7 @@ fn needs_current_state(method: &Method, path: &[&str]) -> bool {
             "deposits",
             "withdrawals",
             "instruments",
+            "end-of-day",
             "fees",
             "risk",
             "kill-switch",

@@ -119,6 +119,7 @@ impl Counterparty {
                 format!("to move the price of {symbol}, allow its self-trade prevention mode NONE"),
             ));
         }
+        self.read(|_, instrument| super::generated_move::check_daily_limit(instrument, target))??;
         self.check_trading()
     }
 

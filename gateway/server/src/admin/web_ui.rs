@@ -25,8 +25,11 @@ pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
             "GET",
             ["orders", _, "life"] | ["accounts", _, "performance"] | ["trace" | "accounts", _],
         )
-        | ("PUT", ["instruments", _, "status"])
-        | ("POST", ["cluster", "leader" | "kill"] | ["instruments", _, "move"]) => true,
+        | ("PUT", ["instruments", _, "status" | "phase"])
+        | ("DELETE", ["instruments", _, "halt"])
+        | ("POST", ["cluster", "leader" | "kill"] | ["instruments", _, "move"] | ["end-of-day"]) => {
+            true
+        }
         _ => false,
     };
     let text = "the web UI's token does not allow this: send the admin token";

@@ -187,7 +187,8 @@ impl Model {
 
     pub(super) fn add_key(&mut self, command: &AddKey) -> CheckResult {
         let AddKey { key, kind, permissions, material, .. } = *command;
-        let unknown_bits = permissions & !key_permission::ALL != 0;
+        let newer = if self.rules >= 19 { key_permission::SIGNED_ONLY } else { 0 };
+        let unknown_bits = permissions & !(key_permission::ALL | newer) != 0;
         if key.is_empty() || material.is_empty() || unknown_bits {
             return Err(RejectReason::InvalidDefinition);
         }

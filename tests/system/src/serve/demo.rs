@@ -22,6 +22,7 @@ const NAMES: [&str; 11] = [
     "KEY_B",
     "SECRET_B",
     "SYMBOL",
+    "BUSY_SYMBOL",
     "REF_PRICE",
     "ADMIN_TOKEN",
     "FUTURES_SYMBOL",

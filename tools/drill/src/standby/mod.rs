@@ -70,6 +70,7 @@ fn run(
     progress("the primary and its standby start");
     let layout = Layout {
         has_standby: true,
+        stocks: args.stocks,
         symbols: traders::symbols_for(args.load),
         ..scratch.layout(nodes, None)
     };

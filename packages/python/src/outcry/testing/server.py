@@ -23,6 +23,7 @@ from outcry.testing.extras import Extras
 from outcry.testing.process import SETTINGS, Process
 
 COUNTERPARTY_BALANCE = 10_000_000_000
+STOCK_FUNDS = {"STK001": 1000, "STK002": 1000, "STK003": 1000, "USD": 1_000_000}
 RECORDING_FUNDS = 10_000
 """In a recorded market, an account has this much of each quote asset by default, and nothing else."""
 
@@ -174,7 +175,7 @@ class Server(Running):
     `bots`: run the demo's bots. `settings`: values for `outcry serve --set`. `config`: a configuration file.
     `symbols`: as in `{"SOL/USDT": {"price": 150}}`. `fees`: as in `{"maker": 0, "taker": "0.002"}`.
     `rate_limits`: true for Binance's, or as in `{"weight_per_minute": 100}`. `funds`: the default balances of accounts.
-    `tls`: also serve `https` and `wss`. `itch`: send the ITCH feed.
+    `tls`: also serve `https` and `wss`. `itch`: send the ITCH feed. `stocks`: list stocks in place of crypto pairs.
 
     `market`: a recording to play, or `"generated"`. Its clock waits for `exchange.clock`, unless `speed` is given. The
     options after it are the flags of `outcry serve` with the same names.
@@ -184,6 +185,7 @@ class Server(Running):
         self,
         *,
         bots: bool = False,
+        stocks: bool = False,
         settings: Sequence[str] = (),
         program: str | os.PathLike[str] | None = None,
         symbols: venue.Symbols | None = None,
@@ -217,6 +219,7 @@ class Server(Running):
         enforced = [] if rate_limits is False else ["server.rate_limits=true"]
         options = [word for setting in (*SETTINGS, *enforced, *settings) for word in ("--set", setting)]
         options += [] if bots else ["--no-bots"]
+        options += ["--stocks"] if stocks else []
         options += [] if config is None else ["--config", os.path.abspath(config)]
         playback = {"from": from_, "to": to, "symbol": symbol, "speed": speed, "latency": latency, "seed": seed}
         book = {"spread": spread, "slippage": slippage, "depth": depth}
@@ -233,16 +236,16 @@ class Server(Running):
         self._process = Process(*self._recipe)
         try:
             super().__init__(*self._process.start(0), lanes=True)
-            self._funds = self._default_funds() if funds is None else funds
+            self._funds = self._default_funds(stocks) if funds is None else funds
         except BaseException:
             self._process.remove()
             self._extras.remove()
             raise
 
-    def _default_funds(self) -> Mapping[str, Number]:
+    def _default_funds(self, has_stocks: bool) -> Mapping[str, Number]:
         """Holdings of the base asset would add their own profit to the bot's."""
         if not self._is_recorded:
-            return FUNDS
+            return STOCK_FUNDS if has_stocks else FUNDS
         recorded, symbols = self._others._recorded_symbols(), self._others._public("exchangeInfo")["symbols"]
         assets = [it["quoteAsset"] for it in symbols if it["symbol"] in recorded]
         assets += [it["wallet"] for symbol, it in self._contracts().items() if symbol in recorded]
