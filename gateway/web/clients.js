@@ -15,12 +15,12 @@ function execLines(demoFolder) {
   return `${about} --data is the demo's folder, which has the keys.\noutcry exec --data ${word} -- python3 bot.py`;
 }
 
-/** @type {Record<string, string>} */
-const LINES = {
-  ccxt: '# See `outcry docs start/clients`.',
-  curl: `curl "${http}/api/v3/depth?symbol=BTCUSDT&limit=5"
-curl -N "${http}/stream/sse?streams=btcusdt@trade"`,
-};
+function curlLines() {
+  const spot = [...S.instruments.values()].filter(({ contract }) => !contract).map(({ symbol }) => symbol);
+  const symbol = encodeURIComponent(spot.includes(S.symbol) ? S.symbol : (spot[0] ?? 'SYMBOL'));
+  return `curl "${http}/api/v3/depth?symbol=${symbol}&limit=5"
+curl -N "${http}/stream/sse?streams=${symbol.toLowerCase()}@trade"`;
+}
 
 async function ccxtLines() {
   const response = await fetch('/page/ccxt-recipe.txt');
@@ -33,10 +33,11 @@ async function ccxtLines() {
 export function clients() {
   const lines = h('pre', { tabindex: 0, role: 'region', 'aria-label': 'Code for your client' });
   /** @type {Record<string, string>} */
-  const snippets = { [ANY_BOT]: execLines(), ...LINES };
+  const snippets = { [ANY_BOT]: execLines(), ccxt: '# See `outcry docs start/clients`.', curl: '' };
   let chosen = ANY_BOT;
   const choose = (/** @type {string} */ name) => {
     chosen = name;
+    snippets.curl = curlLines();
     set(lines, snippets[name] ?? '');
     for (const it of buttons) setAttr(it, 'aria-pressed', it.textContent === name);
   };

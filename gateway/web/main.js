@@ -8,6 +8,7 @@ import { openCluster } from './cluster.js';
 import { openFaults } from './faults-view.js';
 import { openLatency } from './latency.js';
 import './life.js';
+import { openMarketTable } from './market-table.js';
 import { openSymbols, step } from './market.js';
 import { buildOrders } from './order-table.js';
 import { cancelAll } from './orders.js';
@@ -23,7 +24,7 @@ import { focusTicket, openTicket } from './ticket.js';
 import { openVenues } from './venues.js';
 import { S } from './state.js';
 
-const VIEWS = ['trade', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests'];
+const VIEWS = ['trade', 'market', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests'];
 /** The number of orders in the Trade view. The Orders view shows all that are kept. */
 const TRADE_VIEW_ROWS = 60;
 
@@ -182,7 +183,7 @@ function openLoginDialog() {
       'p',
       {},
       S.isTokenExpired ? 'The exchange was restarted and has a new token. ' : '',
-      'Open the link that the exchange printed when it started, or paste the admin API token.',
+      'Paste the admin token: ADMIN_TOKEN in the .env file of the data folder. A demo also prints a login link when it starts.',
     ),
     form,
   );
@@ -191,7 +192,7 @@ function openLoginDialog() {
 // ---- Keyboard shortcuts, disabled while the user types in a field
 
 const KEYS = [
-  ['1 \u2013 7', 'switch view'],
+  ['1 \u2013 8', 'switch view'],
   ['[  ]', 'previous, next symbol'],
   ['/', 'search for a symbol'],
   ['b  s', 'buy, sell'],
@@ -256,7 +257,7 @@ $('clients').onclick = () =>
     h(
       'p',
       { class: 'dim' },
-      'The keys of two accounts are in demo.env, in the data folder. Orders of your bot appear here immediately.',
+      'Generated keys are in the .env file of the data folder. Orders of your bot appear here immediately.',
     ),
     h(
       'p',
@@ -272,6 +273,7 @@ $('cancel-all').onclick = cancelAll;
 show();
 drawRole();
 openChart();
+openMarketTable();
 openTicket();
 openFaults();
 openCluster();

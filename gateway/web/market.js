@@ -1,4 +1,4 @@
-// Market data of the selected symbol (price, trades, status), and the symbol tabs.
+// Market data of the selected symbol (price and trades), and the symbol tabs.
 import {
   $,
   clock,
@@ -14,8 +14,8 @@ import {
   signed,
   size,
 } from './base.js';
-import { admin, get } from './net.js';
-import { M, S, filtersOf, instrument, polledSymbols } from './state.js';
+import { get } from './net.js';
+import { M, S, changeOf, filtersOf, instrument, polledSymbols } from './state.js';
 
 const TRADES_KEPT = 60;
 const ROW = 21;
@@ -67,15 +67,14 @@ export async function openSymbols(addContracts) {
   for (const { symbol, base, quote, contract } of S.instruments.values()) {
     const last = h('span', { class: 'num' }, '\u2013');
     const change = h('span', { class: 'num dim' });
-    const name = h('b', {}, base, h('i', {}, '/' + quote), contract && ' Perp');
+    const name = h('b', {}, base, symbol !== base && h('i', {}, '/' + quote), contract && ' Perp');
     const attributes = { 'aria-pressed': false, 'data-symbol': symbol, onclick: () => choose(symbol) };
     const button = h('button', attributes, name, last, change);
     tabs.set(symbol, { button, last, change });
   }
   fill($('symbols'), ...[...tabs.values()].map((tab) => tab.button));
   storeTickers(tickers);
-  readStatuses();
-  const wanted = S.symbol || (sessionStorage.getItem('symbol') ?? '');
+  const wanted = S.symbol || (sessionStorage.getItem('symbol') ?? 'BTCUSDT');
   const known = S.instruments.has(wanted) ? wanted : [...S.instruments.keys()][0];
   if (known) choose(known);
 }
@@ -95,8 +94,6 @@ export function choose(symbol) {
   emit('symbol', symbol);
   // The event ends a search, which moves the tabs.
   tabs.get(symbol)?.button.scrollIntoView?.({ block: 'nearest', inline: 'nearest' });
-  drawPhase();
-  drawOpening();
   draw(drawPrice);
   draw(drawTrades);
 }
@@ -176,9 +173,7 @@ export async function loadTickers() {
 }
 
 /** @param {Ticker} ticker */
-const moved = ({ last, open }) => (Number(open) ? (Number(last) / Number(open) - 1) * 100 : 0);
-/** @param {Ticker} ticker */
-const percent = (ticker) => signed(moved(ticker), 2) + ' %';
+const percent = (ticker) => signed(changeOf(ticker), 2) + ' %';
 
 on('tickers', (tickers) => {
   if (S.isFrozen) return;
@@ -190,7 +185,7 @@ on('tickers', (tickers) => {
 let titleSetAt = 0;
 
 function drawPrice() {
-  const { price } = instrument();
+  const { price, quote } = instrument();
   const day = M.tickers.get(S.symbol);
   // The ticker also knows a last price whose trade is no longer listed.
   const latest = M.last || (Number(day?.last) ? day?.last : '');
@@ -199,74 +194,16 @@ function drawPrice() {
   if (day) drawTab(S.symbol, ticker ?? day);
   set($('last'), last || '\u2013');
   set($('change'), ticker ? percent(ticker) : day ? 'no trades yet' : '');
-  const rise = ticker ? Number(moved(ticker).toFixed(2)) : 0;
+  const rise = ticker ? Number(changeOf(ticker).toFixed(2)) : 0;
   setAttr($('change'), 'data-side', rise > 0 ? 'buy' : rise < 0 ? 'sell' : '');
   const shown = (/** @type {string} */ value) => (Number(value) ? grouped(value, price) : '\u2013');
   set($('high'), day ? shown(day.high) : '\u2013');
   set($('low'), day ? shown(day.low) : '\u2013');
-  set($('volume'), day ? grouped(day.volume) : '\u2013');
+  set($('volume'), day ? `${grouped(day.volume)} ${quote}` : '\u2013');
   if (performance.now() - titleSetAt > 1000) {
     titleSetAt = performance.now();
     document.title = `${last ? last + ' ' : ''}${S.symbol} \u00b7 Open Outcry`;
   }
-}
-
-// ---- Trading status, and the operator's Halt button
-
-/** @type {Record<string, [string, string]>} label and explanation */
-const STATUSES = {
-  TRADING: ['Trading', ''],
-  HALT: ['Halted', 'orders stay open and can be canceled'],
-  CANCEL_ONLY: ['Cancel only', 'orders stay open and can be canceled'],
-  BREAK: ['Break', 'orders stay open'],
-  CLOSED: ['Closed', 'orders stay open and can be canceled'],
-  OPENING_AUCTION: ['Auction', 'orders are collected'],
-  CLOSING_AUCTION: ['Auction', 'orders are collected'],
-  VOLATILITY_AUCTION: ['Auction', 'the price moved too far'],
-};
-
-function readStatuses() {
-  if (!S.state) return;
-  const other = new Map(S.state.statuses.map((it) => [it.symbol, it.status]));
-  for (const it of S.instruments.values()) it.status = other.get(it.symbol) ?? 'TRADING';
-}
-
-on('state', () => {
-  const before = instrument().status;
-  readStatuses();
-  if (instrument().status !== before) drawPhase();
-  drawOpening();
-});
-on('who', () => drawPhase());
-
-function drawOpening() {
-  const { status, opens } = S.state?.statuses.find((it) => it.symbol === S.symbol) ?? {};
-  $('opening').hidden = !opens && status !== 'CLOSED';
-  set($('opening-time'), opens ? `Trading opens ${opens}.` : 'The market is closed.');
-}
-
-let phase = '';
-
-function drawPhase() {
-  const { status } = instrument();
-  const [name, meaning] = STATUSES[status] ?? [status, ''];
-  const isTrading = status === 'TRADING';
-  if (phase === (phase = status + S.isOperator)) return;
-  const isBeforeOpening = status === 'CLOSED' || status === 'OPENING_AUCTION';
-  const action = isTrading ? 'Halt' : isBeforeOpening ? 'Open now' : 'Resume';
-  const toggleHalt = async () => {
-    const body = { status: isTrading ? 'HALT' : 'TRADING' };
-    const response = admin(`instruments/${S.symbol}/status`, { method: 'PUT', body });
-    await response.catch((error) => set($('phase').firstChild, error.message));
-  };
-  fill(
-    $('phase'),
-    h('span', { class: 'dim wide' }, meaning),
-    h('span', { class: 'state', 'data-state': isTrading ? 'ok' : 'warn' }, h('i'), name),
-    S.isOperator &&
-      h('button', { class: 'small', id: 'halt', onclick: toggleHalt }, action),
-  );
-  emit('orders', null);
 }
 
 // ---- Trades

@@ -52,6 +52,19 @@ interface Ticker {
   volume: string;
 }
 
+/** An entry of `GET /page/market`. */
+interface MarketRow {
+  symbol: string;
+  status: string;
+  isDelisted: boolean;
+  last: string;
+  /** The quantities of the best five levels. */
+  bids: string;
+  asks: string;
+  auction?: { price: string; quantity: string; surplusSide: string; surplus: string };
+  tradingDay?: { date: string; phase: string; isHalted: boolean };
+}
+
 /** Price and quantity. */
 type Level = [string, string];
 
@@ -262,6 +275,8 @@ interface Events {
   depth: any;
   candle: any;
   tickers: any[];
+  /** `M.rows` was loaded. */
+  rows: null;
   mark: Mark;
   /** The account's positions, wallet or conditional orders may have changed. */
   positions: null;

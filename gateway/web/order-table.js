@@ -2,9 +2,11 @@
 import { $, arrange, clock, dateTime, draw, emit, h, on, plural, set, setAttr, size, throttle } from './base.js';
 import { clients } from './clients.js';
 import { hitsOf } from './faults.js';
+import { accountCall } from './net.js';
 import { amountOf, filledOf, priceOf, reasonOf, statusLabel, stopOf, titleOf, typeOf } from './order-text.js';
 import { find, isLoaded, isOpen, listOf, open, sorted } from './orders.js';
 import { S } from './state.js';
+import { showError } from './ticket.js';
 
 /** The class, heading and text of each column. @type {[string, string, (order: Order) => string][]} */
 const COLUMNS = [
@@ -19,7 +21,7 @@ const COLUMNS = [
   ['reason', 'Reason', reasonOf],
 ];
 
-/** @typedef {{ row: HTMLElement, texts: HTMLElement[], tag: HTMLElement }} Row */
+/** @typedef {{ row: HTMLElement, texts: HTMLElement[], tag: HTMLElement, cancel: HTMLElement }} Row */
 /** @typedef {{ box: HTMLElement, table: HTMLElement, body: HTMLElement, limit: number, rows: Map<string, Row>, none?: HTMLElement | undefined }} Table */
 /** @type {Table[]} */
 const tables = [];
@@ -29,7 +31,7 @@ let chosen = '';
 /** @param {HTMLElement} box @param {number} limit the maximum number of rows */
 export function buildOrders(box, limit) {
   const heads = COLUMNS.map(([name, heading]) => h('th', { scope: 'col', class: name }, heading));
-  const [head, body] = [h('thead', {}, h('tr', {}, heads)), h('tbody')];
+  const [head, body] = [h('thead', {}, h('tr', {}, heads, h('td', { class: 'cancel' }))), h('tbody')];
   const table = h('table', { class: 'table orders num', hidden: true }, head, body);
   box.append(table);
   tables.push({ box, table, body, limit, rows: new Map() });
@@ -64,13 +66,20 @@ function rowOf(order) {
   const cells = COLUMNS.map(([name], index) =>
     h('td', { class: name }, name === 'reason' && tag, texts[index]),
   );
-  return { row: h('tr', { onclick: () => emit('chosen', find(order.key) ?? order) }, cells), texts, tag };
+  const cancel = h('button', { class: 'small', 'aria-label': `Cancel order ${order.id}` }, 'Cancel');
+  cancel.addEventListener('click', (event) => {
+    event.stopPropagation();
+    accountCall('order.cancel', { symbol: order.symbol, orderId: order.id }).catch(showError);
+  });
+  cells.push(h('td', { class: 'cancel' }, cancel));
+  return { row: h('tr', { onclick: () => emit('chosen', find(order.key) ?? order) }, cells), texts, tag, cancel };
 }
 
 /** @param {Row} it @param {Order} order */
 function write(it, order) {
   COLUMNS.forEach(([, , text], index) => set(it.texts[index], text(order)));
   set(it.tag, hitsOf(order).length ? 'fault' : '');
+  it.cancel.hidden = !isOpen(order);
   setAttr(it.row, 'data-side', order.side.toLowerCase());
   setAttr(it.row, 'data-state', order.refusal ? 'refused' : isOpen(order) ? 'open' : 'done');
   setAttr(it.row, 'aria-current', chosen === order.key);
@@ -104,8 +113,7 @@ here, with its status and the reason. Or place a test order.`,
         h(
           'p',
           {},
-          `Orders belong to an account, so they need a token. Open the link that the exchange printed \
-${S.isTokenExpired ? 'when it restarted' : 'when it started'}, or paste the token.`,
+          'Orders belong to an account, so they need a token. Paste the admin token, or open the link that a demo prints at each start.',
           S.isRemoteRejected
             ? ' But first start the exchange with OUTCRY_ADMIN_REMOTE=true: it rejects operators from this address.'
             : '',

@@ -42,7 +42,8 @@ export function titleOf({ side, symbol, refusal }) {
 
 /** The type, with the time in force unless that is GTC. @param {{ type: string, timeInForce: string }} order */
 export function typeOf({ type, timeInForce }) {
-  const isSpecial = timeInForce && timeInForce !== 'GTC' && !MARKET_TYPES.includes(type);
+  const isForAuction = timeInForce === 'OPG' || timeInForce === 'CLS';
+  const isSpecial = isForAuction || (timeInForce && timeInForce !== 'GTC' && !MARKET_TYPES.includes(type));
   return (TYPES.get(type) ?? type) + (isSpecial ? ' ' + timeInForce : '');
 }
 
@@ -109,7 +110,8 @@ export function reasonOf(order) {
     const reason = (order.reason || 'no matching order').toLowerCase().replaceAll('_', ' ');
     return reason.replace(/\b(oco|oto|ioc|fok)\b/g, (it) => it.toUpperCase());
   }
-  if (!order.isWorking) return waitingFor(order);
+  if (!order.isWorking) return order.timeInForce === 'CLS' ? 'waits for the closing auction' : waitingFor(order);
+  if (instrument(order.symbol).status.endsWith('AUCTION')) return 'waits for the end of the auction';
   const [side, name] =
     order.side === 'BUY'
       ? /** @type {const} */ (['asks', 'best ask'])

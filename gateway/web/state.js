@@ -3,8 +3,8 @@ import { on, placesOf } from './base.js';
 
 /** The session, and what the user has selected. */
 export const S = {
-  /** Most exchanges list BTCUSDT, so its book can load before the list of symbols does. A contract must wait. */
-  symbol: sessionStorage.getItem('contract') ? '' : (sessionStorage.getItem('symbol') ?? 'BTCUSDT'),
+  /** After a reload its book can load before the list of symbols does. A contract must wait. */
+  symbol: sessionStorage.getItem('contract') ? '' : (sessionStorage.getItem('symbol') ?? ''),
   /** The chart's candle interval. */
   interval: sessionStorage.getItem('interval') ?? '1m',
   /** @type {Map<string, Instrument>} */
@@ -53,6 +53,8 @@ export const M = {
   last: '',
   /** @type {Map<string, Ticker>} */
   tickers: new Map(),
+  /** @type {Map<string, MarketRow>} */
+  rows: new Map(),
 };
 
 /** @returns {Instrument} */
@@ -81,3 +83,14 @@ export const polledSymbols = (isContract) =>
   [...new Set([S.symbol, ...S.instruments.keys()])]
     .filter((it) => S.instruments.has(it) && Boolean(instrument(it).contract) === isContract)
     .slice(0, isContract ? 4 : 20);
+
+/** The change over 24 hours, in percent. @param {Ticker} ticker */
+export const changeOf = ({ last, open }) => (Number(open) ? (Number(last) / Number(open) - 1) * 100 : 0);
+
+/** Whether each word of a search occurs in what a user may type for a symbol. @param {string} symbol @param {string} search */
+export function matches(symbol, search) {
+  const { base, quote, contract } = instrument(symbol);
+  const names = `${symbol} ${base}/${quote} ${contract ? 'perpetual futures contract' : 'spot'}`.toLowerCase();
+  const words = search.toLowerCase().split(/\s+/);
+  return words.every((word) => names.includes(word));
+}

@@ -1,23 +1,15 @@
 // The search field of the Trade view, which filters the tabs of symbols and contracts.
 import { $, on, plural } from './base.js';
 import { choose } from './market.js';
-import { S, instrument } from './state.js';
+import { S, matches } from './state.js';
 
 const field = /** @type {HTMLInputElement} */ ($('search'));
 
-/** What a user may type for a symbol, in lower case. @param {string} symbol */
-function namesOf(symbol) {
-  const { base, quote, contract } = instrument(symbol);
-  return `${symbol} ${base}/${quote} ${contract ? 'perpetual futures contract' : 'spot'}`.toLowerCase();
-}
-
 /** Hides the tabs that lack one of the typed words. Returns the symbols that remain. */
 function filterTabs() {
-  const words = field.value.toLowerCase().split(/\s+/);
   const found = [];
   for (const tab of $('symbols').children) {
-    const names = namesOf(tab.dataset.symbol);
-    tab.hidden = !words.every((word) => names.includes(word));
+    tab.hidden = !matches(tab.dataset.symbol, field.value);
     if (!tab.hidden) found.push(tab.dataset.symbol);
   }
   $('no-symbol').hidden = found.length > 0 || !field.value;

@@ -8,12 +8,21 @@ import { M, S, instrument } from './state.js';
 /** The approximate notional of the default order. */
 const DEFAULT_NOTIONAL = 1000;
 
-/** @typedef {{ side: RadioNodeList, type: RadioNodeList, price: HTMLInputElement, quantity: HTMLInputElement }} Fields */
+/** @typedef {{ side: RadioNodeList, type: RadioNodeList, price: HTMLInputElement, quantity: HTMLInputElement, timeInForce: HTMLSelectElement, expireDate: HTMLInputElement }} Fields */
 
 const form = /** @type {HTMLFormElement} */ ($('ticket'));
 const fields = /** @type {Fields} */ (/** @type {unknown} */ (form.elements));
 
 const isStop = () => fields.type.value === 'STOP_LOSS';
+
+const tradingDay = () => M.rows.get(S.symbol)?.tradingDay;
+
+/** The parameters that say how long the order lasts. @returns {Record<string, string>} */
+function validity() {
+  const timeInForce = tradingDay() ? fields.timeInForce.value : 'GTC';
+  if (timeInForce === 'GTD') return { timeInForce, expireDate: fields.expireDate.value };
+  return timeInForce !== 'GTC' || fields.type.value === 'LIMIT' ? { timeInForce } : {};
+}
 
 /** The order as parameters of a request. */
 function orderParams() {
@@ -22,7 +31,7 @@ function orderParams() {
     symbol: S.symbol,
     side,
     type,
-    ...(type === 'LIMIT' && { timeInForce: 'GTC' }),
+    ...validity(),
     quantity: fields.quantity.value.trim(),
     ...(type.startsWith('LIMIT') && { price: fields.price.value.trim() }),
     // By default the response to a stop order has no status.
@@ -38,6 +47,9 @@ function drawTicket() {
   setAttr(go, 'data-side', fields.side.value.toLowerCase());
   setAttr(form, 'data-type', fields.type.value);
   set($('price-label'), isStop() ? 'Stop' : 'Price');
+  $('validity').hidden = !tradingDay();
+  fields.expireDate.hidden = fields.timeInForce.value !== 'GTD';
+  if (fields.expireDate.hidden) fields.expireDate.value = tradingDay()?.date ?? '';
   set($('quote'), quote);
   set($('base'), base);
   set($('as'), S.isOperator ? 'as ' + S.account : '');
@@ -47,7 +59,7 @@ function drawTicket() {
   }
   // Do not overwrite a response that is being shown.
   const { is } = $('result').dataset;
-  const isNotTrading = S.isOperator && status !== 'TRADING';
+  const isNotTrading = S.isOperator && status !== 'TRADING' && !status.endsWith('AUCTION');
   if (isNotTrading && !is)
     showMessage('warning', 'The symbol is not trading: ', 'send an order to see the response.');
   if (!isNotTrading && is === 'warning') showMessage('');
@@ -157,3 +169,4 @@ on('symbol', () => {
 });
 on('who', () => draw(drawTicket));
 on('orders', () => draw(drawTicket));
+on('rows', () => draw(drawTicket));

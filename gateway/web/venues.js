@@ -93,7 +93,6 @@ const places = (column) =>
 function drawVenues() {
   if (!size(list)[0] || !consolidated) return;
   const [price, first] = [places(0), middle(sources[0])];
-  hint.hidden = sources.some((it) => it.channels);
   if (list.children.length !== sources.length) fill(list, ...sources.map(line));
   sources.forEach((it, index) => {
     const [name, state, at, difference, ...bars] = /** @type {HTMLElement[]} */ ([
@@ -201,6 +200,7 @@ async function poll() {
     polledAt = now;
     polledTime = Date.now();
     listSymbols(all);
+    hint.hidden = all.length > 0;
     past.forEach(loadPast);
     const time = S.state?.clock?.time ?? Date.now() + S.ahead;
     const sampleOf = (/** @type {Source} */ source) => ({
@@ -226,7 +226,7 @@ function loadPast(history) {
 }
 
 /** The selected instrument as other venues write it. A mirror's own symbol may have a suffix. */
-const venueSymbol = () => instrument().base + instrument().quote;
+const venueSymbol = () => (instrument().base === S.symbol ? S.symbol : instrument().base + instrument().quote);
 
 /** @returns {Promise<Source[]>} */
 async function ownBook() {

@@ -20,6 +20,7 @@ const REDRAW_MS = 100;
 export const SIZES = {
   desktop: { width: 1440, height: 900 },
   laptop: { width: 1366, height: 650 },
+  window: { width: 1280, height: 800 },
   phone: { width: 390, height: 844 },
 };
 
@@ -116,7 +117,7 @@ export async function isInView(page, selector) {
 export async function hasRow(page, selector, pattern) {
   const rows = () =>
     page.$$eval(selector + ' tbody tr', (all) =>
-      all.map((row) => [...row.cells].map((it) => it.textContent.replace(/\s/g, ' ')).join(' | ')),
+      all.map((row) => [...row.querySelectorAll('th, td:not(.cancel)')].map((it) => it.textContent.replace(/\s/g, ' ')).join(' | ')),
     );
   await until(pattern, async () => (await rows()).some((it) => pattern.test(it))).catch(async (error) => {
     throw new Error(`${error.message} in ${selector}:\n${(await rows()).join('\n')}`);

@@ -8,6 +8,7 @@ from graphlib import TopologicalSorter
 from support.commands import run
 from support.manual import block
 from support.paths import ROOT
+from support.wait import away_from_midnight
 
 
 def test_the_source_has_no_type_errors(node_modules):
@@ -22,6 +23,12 @@ def test_no_scripts_import_each_other_in_a_circle():
 
 def test_every_view_works_in_chromium(run_in_browser, binary):
     assert "everything passed" in run_in_browser("walk.js", binary)
+
+
+def test_a_new_user_trades_stocks_through_an_auction_and_a_failover(run_in_browser, binary):
+    away_from_midnight(600)
+    bot = [sys.executable, ROOT / "clients/examples/websocket_bot.py"]
+    assert "everything passed" in run_in_browser("stocks.js", binary, *bot)
 
 
 def test_the_owner_sees_requests_and_moves_a_price(run_in_browser, binary):

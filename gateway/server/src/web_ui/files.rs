@@ -54,6 +54,8 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "cluster.js" SCRIPT,
     "standby.js" SCRIPT,
     "state.js" SCRIPT,
+    "market-table.js" SCRIPT,
+    "phases.js" SCRIPT,
     "faults.js" SCRIPT,
     "faults-view.js" SCRIPT,
     "price-move.js" SCRIPT,

@@ -3,6 +3,7 @@
 //! The files contain no secrets. Anything beyond reading needs a token.
 
 pub(crate) mod files;
+mod market;
 pub(crate) mod state;
 
 use axum::extract::Request;
@@ -16,9 +17,9 @@ use binance_api::Api;
 use binance_api::rest;
 use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::wire::http::{empty, error_response};
+use gateway_core::wire::http::{empty, error_response, json};
 use gateway_core::wire::listener::Peer;
-use gateway_core::wire::origin::check_web_ui_host;
+use gateway_core::wire::origin::{allow_origin, check_web_ui_host, configured_origin};
 
 /// The content security policy, which allows only resources from this server.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; \
@@ -32,6 +33,14 @@ pub(crate) async fn handle(spot: &Api, peer: &Peer, request: Request) -> Respons
     let name = path.strip_prefix("/page/").unwrap_or("index.html");
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     let is_wanted = reads && (path != "/" || wants_html(request.headers()));
+    if name == "market" && reads {
+        let mut response = json(StatusCode::OK, market::rows(&gateway.views().views.market));
+        // After a failover, the page is that of another node.
+        if let Some(origin) = configured_origin(&gateway.options, request.headers()) {
+            allow_origin(&mut response, origin);
+        }
+        return response;
+    }
     let file = if name == "contracts" { Some(contracts(gateway)) } else { files::find(name) };
     let Some(file) = file.filter(|_| is_wanted) else {
         return rest::handle(spot, peer, request).await;

@@ -1,0 +1,135 @@
+// A new user's first minutes with `outcry cluster --demo --stocks`.
+//
+//     node stocks.js BINARY BOT_COMMAND...
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { SIZES, browse, drawn, has, hasRow, isAccessible, isSilent, picture, scratch, text } from './browser.js';
+import { Exchange, eventually, until } from './exchange.js';
+
+const [binary, bot, ...botArguments] = process.argv.slice(2);
+const exchange = new Exchange(binary, path.join(scratch, 'stocks'), 'three', ['--stocks']);
+
+const show = (page, view) => page.click(`.views [href="#${view}"]`);
+const press = (page, name) => page.locator('.market-controls').getByRole('button', { name, exact: true }).click();
+const column = (page, name) => page.locator(`.quotes td.${name}`).allTextContents();
+const countOf = (page, status, count) =>
+  eventually(async () => assert.equal((await column(page, 'status')).filter((shown) => shown === status).length, count));
+
+/** Checks the current view in a window and on a phone, in both themes. */
+async function look(page, name) {
+  for (const size of ['phone', 'window']) {
+    await page.setViewportSize(SIZES[size]);
+    for (const colorScheme of ['light', 'dark']) {
+      await page.emulateMedia({ colorScheme });
+      await drawn(page);
+      await picture(page, `stocks-${name}-${size}-${colorScheme}`);
+    }
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), SIZES[size].width, name);
+  }
+  await isAccessible(page, name);
+}
+
+async function runBotAndCurl(page) {
+  execFileSync(bot, botArguments, { env: { ...process.env, ...exchange.env } });
+  await hasRow(page, '#mine', /Buy STK001 .* Filled/);
+  await page.click('#clients');
+  await page.click('#dialog >> text=curl');
+  const [, url] = /curl -N "(.*)"/.exec(await text(page, '#dialog pre'));
+  await page.keyboard.press('Escape');
+  const curl = spawn('curl', ['--noproxy', '*', '-sN', url]);
+  let received = '';
+  curl.stdout.on('data', (data) => (received += data));
+  await until('a trade through curl', () => received.includes('"s":"STK001"')).finally(() => curl.kill());
+}
+
+async function sortAndSearch(page) {
+  await show(page, 'market');
+  await countOf(page, 'Trading', 100);
+  await hasRow(page, '.quotes', /^STK100 \| \d+\.\d\d \| .*\d % \| [\d,]+ USD \| .?0\.\d\d \| Trading/);
+  await page.click('.quotes th.last button');
+  await eventually(async () => {
+    const prices = (await column(page, 'last')).map(Number);
+    assert.deepEqual(prices, prices.toSorted((one, other) => other - one));
+  });
+  await look(page, 'market');
+  await page.fill('#v-market input', 'stk05');
+  await countOf(page, 'Trading', 10);
+  await press(page, 'Halt');
+  await countOf(page, 'Halted', 10);
+  await page.fill('#v-market input', '');
+  await countOf(page, 'Trading', 90);
+}
+
+async function place(page, timeInForce, price) {
+  await page.selectOption('[name=timeInForce]', timeInForce);
+  await page.fill('#ticket [name=price]', price);
+  await page.click('#go');
+  await hasRow(page, '#mine', new RegExp(`Limit ${timeInForce} .* Open`));
+}
+
+async function watchTheClose(page) {
+  await show(page, 'trade');
+  await place(page, 'GTD', '17');
+  await page.locator('#mine [data-state=open] .cancel button').click();
+  await hasRow(page, '#mine', /Limit GTD .* Canceled/);
+  await place(page, 'DAY', '17');
+  await place(page, 'CLS', '23');
+  await show(page, 'market');
+  await press(page, 'Closing auction');
+  await countOf(page, 'Closing auction', 90);
+  await hasRow(page, '.quotes', /^STK100 .* paired at \d/);
+  await look(page, 'auctions');
+  await page.click('.quotes >> text=STK001');
+  await has(page, '#auction', /Indicative price\d+\.\d\d\s+Paired quantity[1-9].*\s+Surplus[\d,]+ to sell/);
+  const before = await text(page, '#auction');
+  await until('more interest', async () => (await text(page, '#auction')) !== before);
+  await look(page, 'auction');
+}
+
+async function killLeaderAndClose(page) {
+  const states = await Promise.all([1, 2, 3].map(clusterState));
+  process.kill(states.find(({ role }) => role === 'leader').pid, 'SIGKILL');
+  await show(page, 'cluster');
+  await has(page, '#v-cluster .log', /(is back|has caught up)/);
+  await show(page, 'market');
+  await press(page, 'Close');
+  await countOf(page, 'Closed', 90);
+  await hasRow(page, '.quotes', /^STK050 .* Halted/);
+  await show(page, 'orders');
+  await hasRow(page, '#all-orders', /Limit CLS .* Filled/);
+  await hasRow(page, '#all-orders', /Limit DAY .* Expired/);
+  await show(page, 'market');
+  await press(page, 'Open');
+  await countOf(page, 'Trading', 90);
+  await press(page, 'Resume');
+  await hasRow(page, '.quotes', /^STK050 .* Reopening auction/);
+}
+
+async function clusterState(node) {
+  const headers = { authorization: 'Bearer ' + exchange.env.ADMIN_TOKEN };
+  return (await fetch(`${exchange.env['BASE_HTTP_' + node]}/admin/v1/cluster`, { headers })).json();
+}
+
+let page;
+try {
+  await exchange.start();
+  page = await browse('window', 'dark');
+  await page.goto(exchange.link);
+  await has(page, '#who', /Operator/);
+  await has(page, '#trades', /\d/);
+  await runBotAndCurl(page);
+  await look(page, 'trade');
+  await show(page, 'venues');
+  await has(page, '#v-venues', /Venues: STK001o.*This exchange/);
+  await sortAndSearch(page);
+  await watchTheClose(page);
+  isSilent(page);
+  await killLeaderAndClose(page);
+  console.log('page: everything passed');
+} finally {
+  await page?.context().close();
+  await exchange.stop();
+  fs.rmSync(scratch, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
+}
