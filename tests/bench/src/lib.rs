@@ -28,6 +28,7 @@ pub mod restart_bench;
 mod sandbox;
 pub mod subscribers;
 pub mod tape;
+pub mod week;
 pub mod wires;
 pub mod workload;
 

@@ -9,7 +9,7 @@ use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
     Result, backtest_bench, cluster_bench, comparison, day, engine_bench, feed_bench,
     futures_bench, measuring_bench, mirror_bench, order, peak, pipeline_bench, readers,
-    report_bench, restart_bench, wires,
+    report_bench, restart_bench, week, wires,
 };
 use clap::{Parser, ValueEnum};
 use node::WaitStrategy;
@@ -75,6 +75,8 @@ enum Arguments {
     Day(day::Arguments),
     /// The end of a trading day that expires many orders of one account
     Close(wires::close::Arguments),
+    /// A week of generated stocks on simulated time
+    Week(week::Arguments),
     /// The time of an order behind a trade that has many subscribers
     Readers(readers::Arguments),
     /// What it costs to measure latency
@@ -144,6 +146,7 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Futures(arguments) => futures_bench::run(&arguments, print),
         Arguments::Cluster(arguments) => cluster_bench::run(&arguments, print),
         Arguments::Close(arguments) => wires::close::run(&arguments, print),
+        Arguments::Week(arguments) => week::run(&arguments, print),
         Arguments::Readers(arguments) => readers::run(&arguments, print),
         Arguments::Order(arguments) => order::run(&arguments, print),
         Arguments::Peak(arguments) => peak::run(&arguments, print),
