@@ -59,7 +59,7 @@ fn run(seed: u64) -> Audit {
 
 #[test]
 fn the_book_equals_the_engines_and_every_node_sends_the_same_bytes_in_random_markets() {
-    let audits: Vec<_> = (0..6).map(|it| run(test_support::seed().wrapping_add(it))).collect();
+    let audits: Vec<_> = (0..12).map(|it| run(test_support::seed().wrapping_add(it))).collect();
     for kind in "SRHAEXDQI".chars() {
         assert!(audits.iter().any(|it| it.counts.contains_key(&kind)), "no message {kind}");
     }
