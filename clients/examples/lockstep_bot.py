@@ -28,4 +28,5 @@ for minute in range(10):
     # Without an id ccxt would generate a random one, and each log would differ.
     exchange.create_order(symbol, "limit", "buy", amount, bid, {"clientOrderId": f"bid-{minute}"})
     now = clock(action="run", until=now + 60_000)["time"]
-print("first fill:", exchange.fetch_my_trades(symbol)[0]["datetime"])
+fills = exchange.fetch_my_trades(symbol)
+print("first fill:", fills[0]["datetime"] if fills else "none")

@@ -431,9 +431,10 @@ impl<'p> Planner<'p> {
     fn complete_key(&mut self, Key { key, account, settings, source, .. }: &Key) {
         let current = self.state.keys.get(key);
         let Some(settings) = settings else {
-            if current.is_some() {
-                let text = format!("- key {key} of account {account}");
-                self.propose(RemoveKey { envelope: ENVELOPE, key: *key }, text);
+            let removal = Command::from(RemoveKey { envelope: ENVELOPE, key: *key });
+            // A generated key may be listed both by itself and through its name.
+            if current.is_some() && self.steps.iter().all(|step| step.command != removal) {
+                self.propose(removal, format!("- key {key} of account {account}"));
             }
             return;
         };

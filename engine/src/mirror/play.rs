@@ -130,6 +130,10 @@ impl<'a> PointPlayer<'a> {
     }
 
     fn play_stock(&mut self, point: &SourcePoint) {
+        // The way to the point begins at the last price, which a new limit may exclude.
+        let range = self.mirror.market().rules.daily_range;
+        let source = self.mirror.synthetic_mut();
+        source.price = source.price.max(range.lowest).min(range.highest);
         let mut point = self.mirror.within_daily_limit(point);
         if let Some(middle) = self.mirror.breached_band(&point) {
             self.emit_trades();

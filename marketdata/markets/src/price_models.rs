@@ -6,6 +6,7 @@ use config::generated::{Generated, Prices};
 use config::{Instrument, Venue, history};
 use generator::{PricePath, is_dollar};
 use node::venue::VenueState;
+use protocol::hash::hash_bytes;
 use protocol::instrument::{AssetName, Symbol, SyntheticHistory};
 use protocol::price_model::{PriceModel, SetPriceModel};
 use protocol::{
@@ -63,8 +64,13 @@ pub fn first_model(
     time: Stamp,
 ) -> PriceModel {
     let Generated { seed, volatility, trend, has_book, .. } = generated;
-    let SyntheticHistory { price, tick, step, volume_per_second, .. } =
+    let SyntheticHistory { price, tick, step, mut volume_per_second, .. } =
         history::of(definition, seed);
+    if generated.is_stock {
+        // Otherwise all stocks would trade the same number of shares.
+        let percent = 40 + hash_bytes(definition.symbol.as_bytes(), 0) % 61;
+        volume_per_second.0 = (volume_per_second.0 / 100 * percent).max(step.0);
+    }
     PriceModel {
         seed: generated.model_seed(),
         origin: time,

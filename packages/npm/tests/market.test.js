@@ -142,3 +142,10 @@ test('an unknown name is an error', async ({ exchange }) => {
   await expect(exchange.setPrice('LTCUSDT', 90, { step: 2 })).rejects.toThrow("no option 'step'");
   await expect(exchange.waitFor(() => true, 5000)).rejects.toThrow('as an object');
 });
+
+testWith({ stocks: true })('a stock exchange fills an order with the default funds', async ({ exchange }) => {
+  await exchange.setPrice('STK001', 20);
+  await exchange.order('STK001', 'BUY', 19, 10);
+  await exchange.setPrice('STK001', 18);
+  expect(await statuses(exchange, 'STK001')).toEqual(['FILLED']);
+});

@@ -183,3 +183,11 @@ def test_symbols_may_have_the_spelling_of_ccxt(exchange, pair, stored):
         exchange.order(stored, "BUY", 147, 1)
     exchange.delist(pair)
     assert exchange.open_orders(pair) == []
+
+
+def test_a_stock_exchange_fills_an_order_with_the_default_funds():
+    with Server(stocks=True) as server, server.exchange() as exchange:
+        exchange.set_price("STK001", 20)
+        exchange.order("STK001", "BUY", 19, 10)
+        exchange.set_price("STK001", 18)
+        assert exchange.balance("STK001") == 1010

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 from support.exchange import launch, reserved_port, serve
 from support.paths import ROOT
-from support.rest import Rest, send
+from support.rest import Admin, Rest, send
 
 OPTIONS = ["--stocks", "--set=fix.order_entry=0", "--set=threads.cores="]
 SHIPPED = (ROOT / "docs/reference/stocks.toml").read_text()
@@ -25,6 +25,11 @@ def test_a_name_signs_requests_but_gets_no_listen_key_and_its_removal_ends_both_
         (tmp_path / "stocks.toml").write_text(SHIPPED.replace(settings, '"alice", remove = true'))
         exchange.restart()
         assert signed_statuses() == [401, 401]
+
+        bob = Rest(base, "bob", env["SECRET_B"])
+        assert bob.request("GET", "/api/v3/account").status == 200
+        Admin.of_demo(env).call("DELETE", f"keys/{env['KEY_B']}")
+        assert bob.request("GET", "/api/v3/account").status == 401
 
 
 @pytest.mark.parametrize("working_folder", ["meant", "other", "."])

@@ -27,6 +27,8 @@ async function look(page, name) {
       await picture(page, `stocks-${name}-${size}-${colorScheme}`);
     }
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), SIZES[size].width, name);
+    const cutOff = await page.$$eval('.quotes td', (cells) => cells.find((cell) => cell.scrollWidth > cell.clientWidth)?.textContent);
+    assert.equal(cutOff, undefined);
   }
   await isAccessible(page, name);
 }

@@ -243,6 +243,8 @@ pub(super) fn market_account(
         None => vec![&*it.base, &*it.quote],
     });
     let key = account(exchange, name, &assets.map(|it| (it, MARKET_FUNDS.to_owned())).collect())?;
+    // It stands for many traders. An entry of its own replaces the limits that apply to all accounts.
+    exchange.admin("PUT", "risk", &json!({ "account": name, "openOrdersMax": u32::MAX }))?;
     // The lowest leverage allows the largest position.
     for instrument in instruments.iter().filter(|it| it.contract.is_some()) {
         let params = [("symbol", &*instrument.symbol), ("leverage", "1")];

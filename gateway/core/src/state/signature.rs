@@ -91,6 +91,11 @@ impl Verifier {
         hmac::verify(key, b"", signature.as_ref()).is_ok()
     }
 
+    pub fn has_secret_of(&self, other: &Verifier) -> bool {
+        let (Verifier::Hmac(key), Verifier::Hmac(other)) = (self, other) else { return false };
+        hmac::verify(key, b"", hmac::sign(other, b"").as_ref()).is_ok()
+    }
+
     /// Whether `signature` (hex in either case, or base64; no longer percent-encoded) is this
     /// key's signature of `payload`.
     pub fn verify(&self, payload: &str, signature: &str) -> bool {

@@ -222,6 +222,11 @@ impl Admin<'_> {
 
     pub(super) async fn remove_key(&self, key: &str) -> AdminResult {
         let key = find_key(&self.core()?.views, key)?.0;
+        // Otherwise a leaked secret would still work under the other name.
+        let other_name = other_name_of(&self.core()?.views, &key);
+        if let Some(key) = other_name {
+            self.execute(RemoveKey { envelope: Envelope::INTERNAL, key }).await?;
+        }
         self.execute(RemoveKey { envelope: Envelope::INTERNAL, key }).await
     }
 
@@ -315,4 +320,16 @@ fn write_key(json: &mut Json, views: &Views, key: &ApiKey, it: &Key) {
     write_words(json, "permissions", it.permissions, &KEY_PERMISSIONS);
     json.time_field("added", it.added);
     json.flag_field("isUsable", views.verifiers.get(key).is_some());
+}
+
+/// A generated key and its configured name have one secret, and only the name is limited to signed requests.
+fn other_name_of(views: &Views, name: &ApiKey) -> Option<ApiKey> {
+    let key = views.accounts.keys.get(name)?;
+    let verifier = views.verifiers.get(name)?;
+    let found = views.accounts.keys.iter().find(|(other_name, other)| {
+        other.account == key.account
+            && other.may(key_permission::SIGNED_ONLY) != key.may(key_permission::SIGNED_ONLY)
+            && views.verifiers.get(other_name).is_some_and(|other| verifier.has_secret_of(other))
+    });
+    found.map(|(other_name, _)| *other_name)
 }

@@ -1,6 +1,7 @@
 //! Tests of the ITCH messages against the engine, without sockets.
 
 mod audit;
+mod generated_stocks;
 
 use engine::Engine;
 use itch::Translator;

@@ -13,7 +13,7 @@ use super::http::Http;
 use super::socket::Socket;
 
 const ONE: i128 = SCALE as i128;
-const NAMES: [&str; 11] = [
+const NAMES: [&str; 12] = [
     "BASE_HTTP",
     "BASE_WS",
     "BASE_WS_SBE",
