@@ -334,7 +334,9 @@ impl Engine {
     ) {
         assert!(self.orders.find(order).is_none(), "order {order} is to follow itself");
         let Some((list, others)) = self.dissolve(list) else { return };
-        let was_working = list.stage == Stage::Working && list.working() == Some(order);
+        // The end of a trading day can also close a pending order.
+        let is_unfilled = list.working() == Some(order) || self.rules >= rules::RULES_TRADING_DAYS;
+        let was_working = list.stage == Stage::Working && is_unfilled;
         let (status, reason) = match (is_request(reason), was_working) {
             (true, _) => (status, reason),
             (false, true) => (OrderStatus::Expired, CloseReason::ListExpired),
