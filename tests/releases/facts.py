@@ -15,7 +15,9 @@ STOP_FIELDS = ["algoId", "clientAlgoId", "orderType", "triggerPrice", "quantity"
 FILL_FIELDS = ["id", "orderId", "side", "price", "qty", "realizedPnl", "commission", "time"]
 
 
-def read_facts(base_url: str, env: Mapping[str, str], with_futures: bool = True, symbol: str = SYMBOL) -> dict[str, Any]:
+def read_facts(
+    base_url: str, env: Mapping[str, str], with_futures: bool = True, symbol: str = SYMBOL
+) -> dict[str, Any]:
     """`env` holds the variables of demo.env or exchange.env."""
     public = Rest(base_url)
     facts = {

@@ -50,6 +50,7 @@ pub struct CancelFields {
 
 /// The fields of a request that needs no text parameters.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "a box would cost each order an allocation")]
 pub enum TypedFields {
     NewOrder(NewOrderFields, Option<OrderDetails>),
     Cancel(CancelFields),
