@@ -10,6 +10,9 @@ const WRITES: usize = 4;
 const WRITES_PER_TIMEOUT: u64 = 2;
 /// After this many false alarms in one term, each further one doubles the wait for its leader.
 const FALSE_ALARMS_IGNORED: u32 = 2;
+const DOUBLINGS_MAX: u32 = 4;
+/// One false alarm is forgotten after each such time without another, so that old ones delay no failover.
+const FALSE_ALARM_KEPT_NS: u64 = 5_000_000_000;
 /// A longer silence closes the link anyway.
 const SLOW_LEADER_MAX_NS: u64 = 1_000_000_000;
 
@@ -25,8 +28,10 @@ pub(crate) struct ElectionTimeout {
     grown_ns: u64,
     /// The leader of this term has been silent for too long, and has not been heard since.
     pub(crate) is_suspecting: bool,
-    /// How often it was heard again in this term, as when its disk is slower than this node's.
+    /// How often it was heard again lately, as when its disk is slower than this node's.
     false_alarms: u32,
+    /// When that number has last changed.
+    false_alarms_since: u64,
     /// `None` until it is first seen.
     term: Option<u64>,
     /// When this node has entered its term, until that has a leader.
@@ -37,7 +42,7 @@ impl ElectionTimeout {
     /// How long a leader may be silent. Failed elections do not change it, so they delay no later failover.
     pub(crate) fn for_silence(&self) -> u64 {
         let write_time = self.write_times.into_iter().min().unwrap_or(0);
-        let doublings = self.false_alarms.saturating_sub(FALSE_ALARMS_IGNORED).min(4);
+        let doublings = self.false_alarms.saturating_sub(FALSE_ALARMS_IGNORED);
         let for_leader = SLOW_LEADER_MAX_NS.min(ELECTION_TIMEOUT_MIN_NS << doublings);
         for_leader.max(self.given_ns).max(WRITES_PER_TIMEOUT * write_time)
     }
@@ -75,7 +80,30 @@ impl ElectionTimeout {
             self.grown_ns = GROWN_MAX_NS.min(2 * now.saturating_sub(since));
         }
         if std::mem::take(&mut self.is_suspecting) {
-            self.false_alarms = self.false_alarms.saturating_add(1);
+            self.false_alarms = (self.false_alarms + 1).min(FALSE_ALARMS_IGNORED + DOUBLINGS_MAX);
+            self.false_alarms_since = now;
+        } else if now.saturating_sub(self.false_alarms_since) >= FALSE_ALARM_KEPT_NS {
+            self.false_alarms = self.false_alarms.saturating_sub(1);
+            self.false_alarms_since = now;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_number_of_false_alarms_is_forgotten_after_twenty_quiet_seconds() {
+        let mut timeout = ElectionTimeout::default();
+        let mut run = |seconds: std::ops::Range<u64>, is_suspecting| {
+            for second in seconds {
+                timeout.is_suspecting = is_suspecting;
+                timeout.track_term(1, true, second * 1_000_000_000);
+            }
+            timeout.for_silence()
+        };
+        assert_eq!(run(0..100, true), SLOW_LEADER_MAX_NS);
+        assert_eq!(run(100..120, false), ELECTION_TIMEOUT_MIN_NS);
     }
 }
