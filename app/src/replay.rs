@@ -3,10 +3,10 @@
 use std::io::Write;
 
 use anyhow::Result;
+use bus::EventPosition;
 use clap::Args;
 use inspect::follow::{Format, follow};
 use inspect::point_in_time::PointInTime;
-use protocol::Sequence;
 
 use crate::bundle;
 use crate::data_folder::DataFolder;
@@ -29,9 +29,9 @@ pub struct Replay {
     /// Print events as the exchange publishes them, until Ctrl-C
     #[arg(long, conflicts_with_all = ["to", "story", "quiet"])]
     follow: bool,
-    /// With --follow: begin at the command with this sequence number; default: the next one
+    /// With --follow: begin at this sequence number, or at the position that an earlier run has printed; default: the next command
     #[arg(long, value_name = "SEQ", requires = "follow")]
-    from: Option<u64>,
+    from: Option<EventPosition>,
     /// With --follow: print each event as a line of JSON
     #[arg(long, requires = "follow")]
     json: bool,
@@ -44,6 +44,6 @@ pub fn replay(args: Replay, out: &mut dyn Write) -> Result<bool> {
         return bundle::replay(&data, args.to, (args.story, args.quiet), out);
     }
     let format = if args.json { Format::Json } else { Format::Text };
-    follow(&data, args.from.map(Sequence), format, &signals()?.stop, out)?;
+    follow(&data, args.from, format, &signals()?.stop, out)?;
     Ok(true)
 }

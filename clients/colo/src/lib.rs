@@ -13,7 +13,9 @@ mod session;
 mod views;
 
 pub use accounts::{Account, Balance, Order};
-pub use bus::{EXIT_MEMORY_LOST, EventFollower, Followed, PublishedEvent, is_of_shared_file};
+pub use bus::{
+    EXIT_MEMORY_LOST, EventFollower, EventPosition, Followed, PublishedEvent, is_of_shared_file,
+};
 pub use feed::Feed;
 pub use marketdata::{FeedUpdate, ObiDepth, ObiDepths, Signals};
 pub use marketdata::{Instrument, Market};

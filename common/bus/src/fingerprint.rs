@@ -58,32 +58,51 @@ impl Fingerprint {
         }
     }
 
+    /// The fingerprint of the published events up to a command. `None` if retention has removed that command.
+    pub(crate) fn at(
+        readers: &Readers,
+        log_id: u128,
+        sequence: u64,
+    ) -> Result<Option<Fingerprint>> {
+        Ok(hash_at(readers, sequence)?.map(|(hash, _)| Fingerprint { log_id, sequence, hash }))
+    }
+
     /// Compares it with the published events. This reads the frame headers of up to one segment.
     pub fn compare(self, readers: &Readers) -> Result<LogMatch> {
-        let limit = readers.cursors.position(CursorKind::Published);
-        let open = |from| {
-            let (cache, storage) = (readers.event_cache.clone(), Arc::clone(&readers.storage));
-            Reader::open_cached(cache, storage, &readers.log, LogKind::Events, from, limit, false)
-        };
-        let first = open(ReadFrom::Start)?;
+        let first =
+            open(readers, ReadFrom::Start, readers.cursors.position(CursorKind::Published))?;
         if first.segment().is_some_and(|it| it.identity.cluster != self.log_id) {
             return Ok(LogMatch::OtherExchange);
         }
-        if self.sequence < first.tail().last_begun() {
-            return Ok(LogMatch::Unknown);
-        }
-        let reader = match open(ReadFrom::Sequence(self.sequence)) {
-            // The log begins inside that command, or just after it.
-            Err(Error::Vanished { .. }) => first,
-            reader => reader?,
-        };
-        Ok(match hash_after(reader, self.sequence, limit)? {
+        Ok(match hash_at(readers, self.sequence)? {
+            None => LogMatch::Unknown,
             // A resent command has no events, so the last commands may be only in the command log.
-            (hash, _) if hash == self.hash => LogMatch::Same,
-            (_, true) => LogMatch::OtherHistory,
-            (_, false) => LogMatch::Ahead,
+            Some((hash, _)) if hash == self.hash => LogMatch::Same,
+            Some((_, true)) => LogMatch::OtherHistory,
+            Some((_, false)) => LogMatch::Ahead,
         })
     }
+}
+
+fn open(readers: &Readers, from: ReadFrom, limit: u64) -> Result<Reader, Error> {
+    let cache = readers.event_cache.clone();
+    let storage = Arc::clone(&readers.storage);
+    Reader::open_cached(cache, storage, &readers.log, LogKind::Events, from, limit, false)
+}
+
+/// The result of [`hash_after`] for the published events, or `None` if they begin after the command.
+fn hash_at(readers: &Readers, sequence: u64) -> Result<Option<(u64, bool)>> {
+    let limit = readers.cursors.position(CursorKind::Published);
+    let first = open(readers, ReadFrom::Start, limit)?;
+    if sequence < first.tail().last_begun() {
+        return Ok(None);
+    }
+    let reader = match open(readers, ReadFrom::Sequence(sequence), limit) {
+        // The log begins inside that command, or just after it.
+        Err(Error::Vanished { .. }) => first,
+        reader => reader?,
+    };
+    hash_after(reader, sequence, limit).map(Some)
 }
 
 /// Reads on to the end of a command, or to the limit. Returns the hash there, and whether it has reached the command.

@@ -4,13 +4,14 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use protocol::epoch::{Fenced, Promoted};
 use protocol::event::CommandBegan;
 use protocol::names::Names;
 use protocol::{Event, Record, RecordView, Records, Sequence, Stamp};
 use store::runtime::{CursorPosition, Watch};
 use store::{CursorKind, Cursors, CursorsReader, Disk, Error, LogKind, ReadFrom, Reader};
 
-use crate::{DataDir, Fingerprint, NodeFile, Readers, SavedViews, runtime_folder};
+use crate::{DataDir, EventPosition, Fingerprint, NodeFile, Readers, SavedViews, runtime_folder};
 
 /// A poll returns at the first end of a command after this many events.
 const EVENTS_PER_POLL: usize = 16_384;
@@ -57,6 +58,10 @@ pub struct EventFollower {
     next: EventNumber,
     /// The last complete command that was delivered. A log that is opened again must have the same events.
     delivered: Option<Fingerprint>,
+    /// The command that has fenced this site. The new primary gives the later numbers to other commands, so those here
+    /// are delivered only if a promotion follows them.
+    fence: Option<u64>,
+    is_stopped: bool,
     names: Names,
     checked: Instant,
     /// The published positions that were seen since reading began to fail.
@@ -88,8 +93,7 @@ struct OpenLog {
 }
 
 impl EventFollower {
-    /// Starts at the first event of the command `from`, or else at the next event that is published. To resume, pass
-    /// an earlier [`EventFollower::next_sequence`].
+    /// Starts at the first event of the command `from`, or else at the next event that is published.
     ///
     /// Errors: `data` is no data folder.
     pub fn open(data: impl AsRef<Path>, from: Option<Sequence>) -> Result<EventFollower> {
@@ -109,11 +113,34 @@ impl EventFollower {
             log: None,
             next: EventNumber::first_of(first),
             delivered: None,
+            fence: None,
+            is_stopped: false,
             names: Names::default(),
             checked: Instant::now(),
             failed_at: Vec::new(),
             failed_opens: 0,
         })
+    }
+
+    /// Continues at an earlier [`EventFollower::position`], also of another node or site. If this log has another
+    /// history, [`EventFollower::poll`] fails.
+    pub fn resume(data: impl AsRef<Path>, position: EventPosition) -> Result<EventFollower> {
+        let mut follower = EventFollower::open(data, Some(position.next))?;
+        let sequence = follower.next.sequence - 1;
+        follower.delivered =
+            position.hash.map(|hash| Fingerprint { log_id: follower.log_id, sequence, hash });
+        Ok(follower)
+    }
+
+    /// Where to resume after the last poll.
+    pub fn position(&self) -> EventPosition {
+        let delivered = self.delivered.filter(|last| last.sequence + 1 == self.next.sequence);
+        EventPosition { next: self.next_sequence(), hash: delivered.map(|last| last.hash) }
+    }
+
+    /// Whether it has reached a switchover to another site, which has the further events.
+    pub fn is_fenced(&self) -> bool {
+        self.fence.is_some()
     }
 
     /// The first command whose events have not all been delivered.
@@ -123,7 +150,7 @@ impl EventFollower {
 
     /// Whether the last poll found the exchange stopped. A killed one is not recognized.
     pub fn is_stopped(&self) -> bool {
-        self.log.as_ref().is_some_and(|log| log.source.watch.is_none())
+        self.is_stopped
     }
 
     /// Delivers the events that were published since the last poll. Returns true if more are ready.
@@ -153,6 +180,11 @@ impl EventFollower {
                     "{} now holds another exchange: start again",
                     self.data.display()
                 );
+                self.is_stopped = source.watch.is_none();
+                if self.may_catch_up(&source) {
+                    self.failed_at = vec![source.published().position];
+                    return Ok(false);
+                }
                 match self.open_log(source.clone(), &mut on_event) {
                     Ok(log) => log,
                     Err(error) => return self.retry_later(&source, error),
@@ -173,6 +205,12 @@ impl EventFollower {
     /// Sleeps for a quarter of a millisecond. Skip it to busy-poll.
     pub fn wait(&self) {
         std::thread::sleep(POLL_INTERVAL);
+    }
+
+    /// Whether the log lacks commands that it may still get: from other nodes, or from its command log at the next start.
+    fn may_catch_up(&self, source: &Source) -> bool {
+        let is_behind = source.published().sequence < self.next.sequence - 1;
+        is_behind && (source.node.in_cluster || self.is_stopped && self.delivered.is_some())
     }
 
     /// Returns the error, unless a restart of the node can explain it.
@@ -196,10 +234,6 @@ impl EventFollower {
         let published = source.published();
         let last = self.next.sequence - 1;
         if published.sequence < last {
-            // It gets those commands from its peers.
-            if source.node.in_cluster {
-                self.failed_at.clear();
-            }
             bail!(
                 "the log ends at command {}, before {last}. A restore or a power failure loses commands: start again from an earlier one",
                 published.sequence
@@ -209,7 +243,7 @@ impl EventFollower {
             && delivered.compare(&source.readers)?.mismatch().is_some()
         {
             bail!(
-                "the exchange has lost commands up to {last} that were read, as after a restore or a power failure: start again from an earlier one"
+                "the exchange has lost commands up to {last} that were read, as after a restore, a forced promotion or a power failure: start again from an earlier one"
             );
         }
         self.names = source.names(&self.data)?;
@@ -228,10 +262,15 @@ impl EventFollower {
                     });
                     self.next = EventNumber::first_of(first_sequence);
                     self.delivered = None;
+                    // The promotion may be among the missed commands.
+                    self.fence = None;
                 }
                 _ => return Err(error),
             }
         };
+        if self.delivered.is_none() && self.next.sequence > 1 {
+            self.delivered = Fingerprint::at(&source.readers, self.log_id, self.next.sequence - 1)?;
+        }
         Ok(OpenLog { source, frames, next: EventNumber::default(), stamp: Stamp(0) })
     }
 
@@ -239,7 +278,7 @@ impl EventFollower {
     fn read(&mut self, log: &mut OpenLog, on_event: &mut impl FnMut(Followed<'_>)) -> Result<bool> {
         let published = log.source.published().position;
         let mut count = 0;
-        while let Some(frame) = log.frames.next(published)? {
+        'frames: while let Some(frame) = log.frames.next(published)? {
             count += frame.header.count as usize;
             for record in Records::new(frame.payload) {
                 let record = record?;
@@ -251,8 +290,18 @@ impl EventFollower {
                 learn_name(&mut self.names, &record)?;
                 let number = log.next;
                 log.next.index += 1;
-                if number >= self.next {
+                if self.fence.is_some_and(|fence| number.sequence > fence) {
+                    if record.kind == Promoted::KIND {
+                        self.fence = None;
+                        log.frames = log.source.frames(ReadFrom::Sequence(self.next.sequence))?;
+                        log.next = EventNumber::default();
+                        continue 'frames;
+                    }
+                } else if number >= self.next {
                     self.next = log.next;
+                    if record.kind == Fenced::KIND {
+                        self.fence = Some(number.sequence);
+                    }
                     let sequence = Sequence(number.sequence);
                     on_event(Followed::Event(PublishedEvent {
                         sequence,
@@ -263,7 +312,12 @@ impl EventFollower {
                 }
             }
             let tail = log.frames.tail();
-            if tail.ends_command && tail.sequence >= self.next.sequence {
+            if let Some(fence) = self.fence {
+                if tail.ends_command && tail.sequence >= fence && self.next.sequence == fence {
+                    self.delivered = Fingerprint::at(&log.source.readers, self.log_id, fence)?;
+                    self.next = EventNumber::first_of(fence + 1);
+                }
+            } else if tail.ends_command && tail.sequence >= self.next.sequence {
                 self.next = EventNumber::first_of(tail.sequence + 1);
                 self.delivered = Some(Fingerprint {
                     log_id: self.log_id,

@@ -8,8 +8,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Result;
-use bus::{EventFollower, Followed};
-use protocol::{Event, Sequence};
+use bus::{EventFollower, EventPosition, Followed};
+use protocol::Event;
 use story::Story;
 use tracing::info;
 
@@ -24,14 +24,18 @@ pub enum Format {
 /// Prints the events of the command `from` and all later ones, or else only new ones, until `stop` is set.
 pub fn follow(
     data: &Path,
-    from: Option<Sequence>,
+    from: Option<EventPosition>,
     format: Format,
     stop: &AtomicBool,
     out: &mut dyn Write,
 ) -> Result<()> {
-    let mut follower = EventFollower::open(data, from)?;
+    let mut follower = match from {
+        Some(position) => EventFollower::resume(data, position)?,
+        None => EventFollower::open(data, None)?,
+    };
     let mut printer = Printer { format, story: None, lines: String::new() };
     let mut was_stopped = false;
+    let mut was_fenced = false;
     info!("following {} from command {}", data.display(), follower.next_sequence());
     while !stop.load(Ordering::Relaxed) {
         let mut printed = Ok(());
@@ -54,9 +58,16 @@ pub fn follow(
             info!("the exchange is stopped: waiting for its next start");
         }
         was_stopped = follower.is_stopped();
+        if follower.is_fenced() && !was_fenced {
+            info!(
+                "a switchover has begun: to continue at the new primary, add --from {}",
+                follower.position()
+            );
+        }
+        was_fenced = follower.is_fenced();
         follower.wait();
     }
-    info!("to continue from here, add --from {}", follower.next_sequence());
+    info!("to continue from here, add --from {}", follower.position());
     Ok(())
 }
 

@@ -167,6 +167,11 @@ fn a_follower_reports_that_a_restore_has_removed_what_it_has_read() {
     let error = until("an error", || reader.poll().err());
     assert!(error.to_string().contains("restore"), "{error}");
     assert_eq!(reader.trades.len(), 1);
+
+    let position = reader.follower.position().to_string().parse().unwrap();
+    reader.follower = EventFollower::resume(setting.data(), position).unwrap();
+    until("an error after resuming", || reader.poll().err());
+    assert_eq!(reader.trades.len(), 1);
 }
 
 #[test]

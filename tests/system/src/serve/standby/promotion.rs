@@ -259,3 +259,38 @@ fn two_forced_standbys_report_a_split_until_one_rejoins() {
     assert!(listed.contains(&format!("\"orderId\": {lost},")), "{listed}");
     until("an order", || Trader::new(&kept, &key).limit(SYMBOL, "BUY", "1", "90").status == 200);
 }
+
+#[test]
+fn a_reader_of_the_event_store_continues_at_the_new_primary() {
+    use colo::{EventFollower, Followed};
+    use protocol::event::OrderAccepted;
+
+    let sites = Sites::new(2);
+    let primary = sites.setting(1).start();
+    let key = primary.key("demo-a", &UNLIMITED);
+    let standby = sites.new_standby(2, &[1]).start();
+    let mut follower = EventFollower::open(sites.setting(1).data(), None).unwrap();
+    let mut placed = vec![bid(&primary, &key)];
+    wait_for_orders(&standby, &key, &placed);
+    sites.promote(2, &standby, false).unwrap();
+    placed.push(bid(&standby, &key));
+    // Its start adds commands that the new primary lacks.
+    primary.stop();
+    let _fenced = sites.setting(1).start();
+
+    let mut read = Vec::new();
+    let mut poll = |follower: &mut EventFollower| {
+        let on_event = |followed: Followed<'_>| {
+            if let Followed::Event(event) = followed
+                && let Ok(accepted) = event.record.archive::<OrderAccepted>()
+            {
+                read.push(u64::from(accepted.order.0));
+            }
+        };
+        follower.poll(on_event).unwrap();
+        read.clone()
+    };
+    until("the fence", || poll(&mut follower).len() == 1 && follower.is_fenced());
+    let mut moved = EventFollower::resume(sites.setting(2).data(), follower.position()).unwrap();
+    until("both orders", || poll(&mut moved) == placed);
+}
