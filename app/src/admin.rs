@@ -75,6 +75,7 @@ fn members(state: &Value) -> &[Value] {
 fn status_text(state: &Value) -> String {
     let members = members(state);
     let (mut text, mut up) = (String::new(), 0);
+    let mut stopping = 0;
     for member in members {
         let is_up = member["link"] == "up";
         let role = match (member["node"] == state["leader"], member["isVoter"] == true) {
@@ -83,7 +84,10 @@ fn status_text(state: &Value) -> String {
             (_, true) => "follower",
             _ => "joining",
         };
-        up += usize::from(is_up && member["isVoter"] == true && member["disk"].is_null());
+        let can_write = is_up && member["isVoter"] == true && member["disk"].is_null();
+        let is_stopping = member["isStopping"] == true;
+        up += usize::from(can_write && !is_stopping);
+        stopping += usize::from(can_write && is_stopping);
         let link = if is_up { "up" } else { "down" };
         let _ = write!(text, "node {}  {role:<8}  {link:<4}", member["node"]);
         let (committed, matched) = (&state["committed"]["index"], member["matched"].as_u64());
@@ -97,6 +101,9 @@ fn status_text(state: &Value) -> String {
             state["encryption"].as_str().filter(|_| member["node"] == state["node"])
         {
             let _ = write!(text, "  this node, encryption {policy}");
+        }
+        if is_stopping {
+            text += "  stopping";
         }
         if let Some(fault) = member["disk"].as_str() {
             let _ = write!(text, "  disk {fault}: it acknowledges nothing");
@@ -119,6 +126,9 @@ fn status_text(state: &Value) -> String {
         _ if state["hasQuorum"] != true => writeln!(text, "no majority: nobody trades"),
         _ if !state["nextStep"].is_null() => Ok(()),
         _ if members.iter().all(is_halted) => writeln!(text, "the engine is halted: nobody trades"),
+        Ordering::Less if up + stopping > all / 2 => {
+            writeln!(text, "{up} of {all} nodes will be left: trading is about to stop")
+        }
         Ordering::Less => writeln!(text, "{up} of {all} nodes can write: nobody trades"),
         Ordering::Equal => writeln!(text, "{up} of {all} nodes: one more loss stops trading"),
         Ordering::Greater => writeln!(text, "{up} of {all} nodes: one may be lost"),
@@ -156,6 +166,12 @@ mod tests {
                 .ends_with("node 3  -         down\n2 of 3 nodes: one more loss stops trading\n")
         );
         assert!(status_text(&state("down", None)).ends_with("no majority: nobody trades\n"));
+        let mut draining = state("up", Some(1));
+        draining["members"][2]["isStopping"] = true.into();
+        assert!(
+            status_text(&draining)
+                .ends_with("stopping\n2 of 3 nodes: one more loss stops trading\n")
+        );
         let mut full = state("up", Some(1));
         full["members"][2]["disk"] = "full".into();
         let end = "disk full: it acknowledges nothing\n2 of 3 nodes: one more loss stops trading\n";

@@ -61,8 +61,9 @@ pub(super) fn hand_over_leadership(node: &NodeHandle) {
     let leads = || node.cluster_view().filter(|view| view.status.is_leader);
     let Some(view) = leads() else { return };
     let timeout = HAND_OVER_TIMEOUT.max(view.election_timeout());
-    let ClusterView { own, mut members, .. } = view;
+    let ClusterView { own, mut members, statuses, .. } = view;
     members.retain(|it| it.node != own && it.has_vote && it.is_linked);
+    members.retain(|member| statuses.get(&member.node).is_none_or(|status| !status.is_stopping));
     members.sort_by_key(|it| Reverse(it.matched_index));
     for next in members {
         node.hand_over(next.node);

@@ -276,6 +276,7 @@ impl Server {
             // Without the shared files nothing more can be completed, so the process ends as in a crash.
             self.supervisor.as_ref().map_or(Ok(()), Supervisor::check)?;
         }
+        self.running.handle().announce_stop();
         let bots = self.client_gateway.as_mut().map_or(Ok(()), GatewayThread::stop_bots);
         // In a cluster the next leader mirrors. A single node goes on as long as it has clients.
         let replaced_mirrors = self.mirrors.take_if(|_| !start.is_single_node());

@@ -58,6 +58,7 @@ pub struct MemberHealth {
     /// Its engine's last command.
     pub executed: u64,
     pub halted_at: Option<u64>,
+    pub is_stopping: bool,
     /// `full`, `stalled` or `missing`.
     pub disk_fault: Option<&'static str>,
     /// The number of mirrored sources of which it has no book.

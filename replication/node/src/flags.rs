@@ -16,6 +16,8 @@ pub(crate) struct Flags {
     pub(crate) is_skip_requested: AtomicBool,
     /// The log cannot be replayed from the newest snapshot, so the live engine has to write the next one.
     pub(crate) needs_live_snapshot: AtomicBool,
+    /// It has told its clients to move.
+    pub(crate) is_stopping: AtomicBool,
     pub(crate) is_disk_full: AtomicBool,
     pub(crate) is_disk_hung: AtomicBool,
     pub(crate) is_data_missing: AtomicBool,

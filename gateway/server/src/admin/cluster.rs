@@ -119,6 +119,9 @@ impl Admin<'_> {
                 format!("node {node} cannot lead: it has no vote, or no link"),
             ));
         }
+        if member.and_then(|member| member.health).is_some_and(|health| health.is_stopping) {
+            return Err(rejection(409, format!("node {node} is stopping: name another one")));
+        }
         if let Some(cluster) = &self.gateway.host.cluster {
             cluster.hand_over(node);
         }
@@ -177,6 +180,9 @@ fn write_state(state: &ClusterState, json: &mut Json) {
             });
             if let Some(fault) = health.disk_fault {
                 json.text_field("disk", fault);
+            }
+            if health.is_stopping {
+                json.flag_field("isStopping", true);
             }
             if health.missing_sources > 0 {
                 json.number_field("missingSources", health.missing_sources);

@@ -44,6 +44,7 @@ pub struct NodeStatus {
     pub is_disk_hung: bool,
     /// Its data folder or its log was deleted while it runs.
     pub is_data_missing: bool,
+    pub is_stopping: bool,
     pub has_leader: bool,
     pub has_history_database: bool,
     /// The number of mirrored sources of which it has no book, up to [`MISSING_SOURCES_MAX`]. `None` if it does not say.

@@ -222,6 +222,7 @@ impl Links {
             is_disk_full: flags.is_disk_full.load(Ordering::Relaxed),
             is_disk_hung: flags.is_disk_hung.load(Ordering::Relaxed),
             is_data_missing: flags.is_data_missing.load(Ordering::Relaxed),
+            is_stopping: flags.is_stopping.load(Ordering::Relaxed),
             has_leader: leadership.leader.is_some(),
             has_history_database: flags.has_history_database.load(Ordering::Relaxed),
             missing_sources: flags.missing_sources(),

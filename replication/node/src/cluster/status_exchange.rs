@@ -89,7 +89,10 @@ impl StatusExchange {
             | (u8::from(own.has_leader) * HAS_LEADER)
             | (u8::from(own.has_history_database) * HAS_HISTORY_DATABASE)
             | (own.missing_sources.map_or(0, |count| count + 1) << MISSING_SOURCES_SHIFT);
-        Some([&[PING][..], &words.map(u64::to_le_bytes).concat(), &[bits]].concat())
+        Some(
+            [&[PING][..], &words.map(u64::to_le_bytes).concat(), &[bits, own.is_stopping.into()]]
+                .concat(),
+        )
     }
 
     pub(super) fn is_status_message(message: &[u8]) -> bool {
@@ -124,6 +127,8 @@ impl StatusExchange {
             is_disk_full: bits & DISK_FULL != 0,
             is_disk_hung: bits & DISK_HUNG != 0,
             is_data_missing: bits & DATA_MISSING != 0,
+            // Nodes before the release 0.9 do not send it.
+            is_stopping: rest.get(1) == Some(&1),
             has_leader: bits & HAS_LEADER != 0,
             has_history_database: bits & HAS_HISTORY_DATABASE != 0,
             missing_sources: (bits >> MISSING_SOURCES_SHIFT).checked_sub(1),
@@ -151,6 +156,7 @@ mod tests {
         let (mut here, mut there) = (StatusExchange::new(), StatusExchange::new());
         let status = NodeStatus {
             is_data_missing: true,
+            is_stopping: true,
             has_leader: false,
             has_history_database: true,
             missing_sources: Some(6),
@@ -166,7 +172,7 @@ mod tests {
         for (took, expected) in [(1, 1), (900, 1), (300, 1), (300, 1), (300, 300)] {
             let ping = here.ping(now, || status).unwrap();
             assert_eq!(here.ping(now, || status), None);
-            for end in 0..ping.len() {
+            for end in 0..ping.len() - 1 {
                 assert_eq!(there.handle_message(NodeId(1), &ping[..end], now), None);
             }
             let echo = there

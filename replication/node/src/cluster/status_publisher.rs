@@ -111,7 +111,7 @@ impl StatusPublisher {
                 !status.is_disk_full && !status.is_disk_hung && !status.is_data_missing;
             let has_more_sources = status.halted_at == 0
                 && status.missing_sources.is_some_and(|count| count < missing_sources);
-            is_healthy && (has_disk_fault || has_more_sources)
+            is_healthy && !status.is_stopping && (has_disk_fault || has_more_sources)
         };
         let candidates = view.members.iter().filter(|member| {
             member.has_vote

@@ -2,12 +2,18 @@
 
 use replication::{MemberStatus, NodeId};
 use status::{ClusterState, MemberHealth, MemberReport, MemberState};
+use std::sync::atomic::Ordering;
 use store::CursorKind;
 
 use super::handle::NodeHandle;
 use crate::{Health, NodeStatus};
 
 impl NodeHandle {
+    /// Tells the other nodes not to count on this one.
+    pub fn announce_stop(&self) {
+        self.flags.is_stopping.store(true, Ordering::Relaxed);
+    }
+
     /// Returns `None` outside of a cluster. `number` is that of this node.
     pub fn cluster_state(&self, number: u32) -> Option<ClusterState> {
         let view = self.cluster_view()?;
@@ -20,6 +26,7 @@ impl NodeHandle {
             is_disk_full: self.is_low_on_space(),
             is_disk_hung: self.is_disk_hung(),
             is_data_missing: self.is_data_missing(),
+            is_stopping: self.flags.is_stopping.load(Ordering::Relaxed),
             missing_sources: self.flags.missing_sources(),
             ..NodeStatus::default()
         };
@@ -80,6 +87,7 @@ fn member_health(status: &NodeStatus) -> MemberHealth {
         executed: status.executed,
         halted_at: Some(status.halted_at).filter(|sequence| *sequence > 0),
         disk_fault,
+        is_stopping: status.is_stopping,
         missing_sources: status.missing_sources.unwrap_or(0),
     }
 }

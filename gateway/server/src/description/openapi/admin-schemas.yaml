@@ -172,6 +172,7 @@
         lastFrame: { $ref: "#/components/schemas/LastFrame" }
         disk: { enum: [full, stalled, missing] }
         missingSources: { type: integer, description: "The number of mirrored sources of which it has no book, up to 6" }
+        isStopping: { type: boolean, description: "It has told its clients to move" }
         haltedAt: { type: integer, description: "The command before which its engine is halted" }
         clockApartMs: { type: number, description: "How far its clock is ahead" }
         version: { type: string }
