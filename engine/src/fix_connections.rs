@@ -19,6 +19,15 @@ record! { 0x0316, length 75,
     }
 }
 
+record! { 0x0318, length 77,
+    /// When the client of a session has sent its newest Logon.
+    pub struct FixLogonState {
+        pub account: AccountId,
+        pub comp_id: CompId,
+        pub sent: Stamp,
+    }
+}
+
 /// Node, slot and connection id.
 type ConnectionKey = (u8, u8, u32);
 
@@ -28,8 +37,12 @@ pub(crate) fn key_of(envelope: &Envelope) -> ConnectionKey {
 
 /// Whether the command takes a session over, and so needs no earlier logon.
 pub(crate) fn is_logon(command: &Command) -> bool {
-    let Command::UpdateFixSession(it) = command else { return false };
-    matches!(it.update.action, FixSessionAction::Logon | FixSessionAction::LogonWithReset)
+    let action = match command {
+        Command::UpdateFixSession(command) => command.update.action,
+        Command::TimedFixLogon(logon) => logon.plain.update.action,
+        _ => return false,
+    };
+    matches!(action, FixSessionAction::Logon | FixSessionAction::LogonWithReset)
 }
 
 /// **Invariants:** `by_session` has exactly one entry for each connection.
@@ -37,6 +50,8 @@ pub(crate) fn is_logon(command: &Command) -> bool {
 pub(crate) struct FixConnections {
     pub(crate) all: Registry<ConnectionKey, FixConnectionState>,
     pub(crate) by_session: BTreeMap<(AccountId, CompId), ConnectionKey>,
+    /// They outlast their connections, because an old Logon could also reset a session that has logged out.
+    pub(crate) logons: Registry<(AccountId, CompId), FixLogonState>,
 }
 
 impl FixConnections {
@@ -58,6 +73,16 @@ impl FixConnections {
         self.all.insert(key, state);
         self.by_session.insert(session, key);
         Ok(())
+    }
+
+    /// Above the limit, it forgets the oldest Logon.
+    pub(crate) fn record_logon(&mut self, logon: FixLogonState) {
+        self.logons.insert((logon.account, logon.comp_id), logon);
+        if self.logons.len() > FIX_CONNECTIONS_MAX
+            && let Some(&oldest) = self.logons.values().min_by_key(|logon| logon.sent)
+        {
+            self.logons.remove(&(oldest.account, oldest.comp_id));
+        }
     }
 
     pub(crate) fn remove(&mut self, key: ConnectionKey) {

@@ -2,9 +2,9 @@
 
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
-use crate::fix_connections::{FixConnectionState, FixConnections, key_of};
+use crate::fix_connections::{FixConnectionState, FixConnections, FixLogonState, key_of};
 use protocol::fix_session::*;
-use protocol::rules::RULES_FIX;
+use protocol::rules::{RULES_FIX, RULES_TRADING_DAYS};
 use protocol::*;
 
 impl Engine {
@@ -15,6 +15,20 @@ impl Engine {
     ) -> CheckResult {
         self.change_fix_connection(command)?;
         out.emit(FixSessionUpdated { update: command.update });
+        Ok(())
+    }
+
+    pub(crate) fn timed_fix_logon(
+        &mut self,
+        logon: &TimedFixLogon,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        require(self.rules >= RULES_TRADING_DAYS, RejectReason::UnknownRules)?;
+        let FixSessionUpdate { account, comp_id, .. } = logon.plain.update;
+        let newest = self.fix_connections.logons.get(&(account, comp_id));
+        require(newest.is_none_or(|newest| newest.sent <= logon.sent), RejectReason::NotLoggedOn)?;
+        self.update_fix_session(&logon.plain, out)?;
+        self.fix_connections.record_logon(FixLogonState { account, comp_id, sent: logon.sent });
         Ok(())
     }
 
@@ -43,7 +57,7 @@ impl Engine {
 
     /// Returns a connection that no command could have logged on, or that the index by session lacks.
     pub(crate) fn invalid_fix_connection(&self) -> Option<&FixConnectionState> {
-        let FixConnections { all, by_session } = &self.fix_connections;
+        let FixConnections { all, by_session, .. } = &self.fix_connections;
         all.values().find(|it| {
             let slots = self.gateways.all();
             let is_valid = self.rules >= RULES_FIX

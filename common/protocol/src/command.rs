@@ -4,7 +4,7 @@ use crate::calendar::SetTradingCalendar;
 pub use crate::calendar::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry, SetCalendar};
 pub use crate::envelope::{Envelope, Origin};
 use crate::epoch::{Fence, Promote};
-use crate::fix_session::UpdateFixSession;
+use crate::fix_session::{TimedFixLogon, UpdateFixSession};
 use crate::futures::commands::*;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, Symbol, SyntheticHistory};
@@ -567,6 +567,16 @@ record! { 0x0147, length 31,
     }
 }
 
+record! { 0x014e, length 50,
+    /// A cancel on disconnect that names its orders, so that it hits no newer ones however late it arrives.
+    pub struct CancelProtectedOrders {
+        pub envelope: Envelope,
+        pub account: AccountId,
+        pub first: OrderId,
+        pub last: OrderId,
+    }
+}
+
 record! { 0x014c, length 186,
     pub struct NewOrderWithDetails {
         pub plain: NewOrderWithTerms,
@@ -665,6 +675,8 @@ record_sum! {
         LiftHalt,
         NewOrderWithDetails,
         CancelReplaceWithDetails in boxed,
+        TimedFixLogon in boxed,
+        CancelProtectedOrders,
     }
 }
 
@@ -708,9 +720,10 @@ envelope_accessors! {
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
     DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition
-    Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt;
+    Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt
+    CancelProtectedOrders;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
-    SetTradingDays NewOrderWithDetails CancelReplaceWithDetails
+    SetTradingDays NewOrderWithDetails CancelReplaceWithDetails TimedFixLogon
 }
 
 impl Command {

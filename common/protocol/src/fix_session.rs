@@ -9,7 +9,7 @@ use core::fmt;
 use rkyv::{Archive, Deserialize, Serialize};
 
 use crate::envelope::Envelope;
-use crate::ids::AccountId;
+use crate::ids::{AccountId, Stamp};
 use crate::text::{Bytes, Text};
 use crate::words::words;
 
@@ -68,6 +68,15 @@ record! { 0x0150, length 749,
     pub struct UpdateFixSession {
         pub envelope: Envelope,
         pub update: FixSessionUpdate,
+    }
+}
+
+record! { 0x0151, length 757,
+    /// A Logon that is rejected if its client has since sent another one. A node that hangs may read it very late.
+    pub struct TimedFixLogon {
+        pub plain: UpdateFixSession,
+        /// The SendingTime of the connection's first Logon, by the client's clock.
+        pub sent: Stamp,
     }
 }
 

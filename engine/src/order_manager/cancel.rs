@@ -121,6 +121,26 @@ impl Engine {
         Ok(())
     }
 
+    pub(crate) fn cancel_protected_orders(
+        &mut self,
+        cancel: &CancelProtectedOrders,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        let CancelProtectedOrders { account, first, last, .. } = *cancel;
+        require(self.rules >= rules::RULES_TRADING_DAYS, RejectReason::UnknownRules)?;
+        require(self.venue.account(account).is_some(), RejectReason::UnknownAccount)?;
+        let spot_markets = self.venue.markets.iter().filter(|market| market.contract.is_none());
+        let mut orders: Vec<OrderId> = spot_markets
+            .filter_map(|market| self.orders.find_owner(Owner { account, instrument: market.id }))
+            .flat_map(|owner| self.orders.of_owner(owner))
+            .map(|index| self.orders.get(index).id)
+            .filter(|order| (first..=last).contains(order))
+            .collect();
+        orders.sort_unstable();
+        self.close_all(&orders, OrderStatus::Canceled, CloseReason::Disconnected, out);
+        Ok(())
+    }
+
     /// Cancels all open orders of an account, of an instrument, of both or of the venue, by id. Mirrored orders
     /// are canceled only if their account is given. Only an administrator's cancel includes algo orders, and
     /// contracts that it does not name.

@@ -1,7 +1,7 @@
 //! Loads a saved state, and rejects one that is inconsistent.
 
 use crate::engine::{Engine, Sweep, implements};
-use crate::fix_connections::FixConnectionState;
+use crate::fix_connections::{FixConnectionState, FixLogonState};
 use crate::gateways::GatewaySlot;
 use crate::matching::average::MinuteSum;
 use crate::matching::market::{Counters, Rates};
@@ -165,6 +165,9 @@ impl Engine {
         } else if view.is::<KeysSeenState>() {
             let KeysSeenState { node, slot, sequence } = view.decode()?;
             return Ok(self.gateways.get_mut(node, slot).map(|held| held.keys_seen = sequence));
+        } else if view.is::<FixLogonState>() {
+            self.fix_connections.record_logon(view.decode()?);
+            return Ok(Some(()));
         } else if view.is::<FixConnectionState>() {
             return Ok(self.fix_connections.restore(view.decode()?));
         } else if view.is::<KeysChangedState>() {

@@ -38,6 +38,7 @@ impl Engine {
         self.epochs.fence.iter().for_each(|fenced| encode(fenced, out));
         self.save_venue(out);
         self.fix_connections.all.values().for_each(|connection| encode(connection, out));
+        self.fix_connections.logons.values().for_each(|logon| encode(logon, out));
         self.ledger.sorted().iter().for_each(|entry| save_balance(entry, out));
         self.save_futures(out);
         self.save_days(out);

@@ -10,7 +10,7 @@
 //! the pending orders of lists), and the trigger queue.
 
 use crate::engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
-use crate::fix_connections::FixConnectionState;
+use crate::fix_connections::{FixConnectionState, FixLogonState};
 use crate::futures::records::*;
 use crate::matching::quote_commission::ReservedRateState;
 use crate::mirror::mirrored::{
@@ -367,6 +367,7 @@ impl Engine {
         RecordLayout::of::<ReservedRateState>(),
         RecordLayout::of::<trading_day::TradingDaySet>(),
         RecordLayout::of::<event::OrderDetailsSet>(),
+        RecordLayout::of::<FixLogonState>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a

@@ -162,6 +162,7 @@ impl Engine {
         let operations = (key_changes.len() + configuration.len() > 0)
             .then(|| [key_changes.hash(), configuration.hash()]);
         let connections = &self.fix_connections.all;
+        let logons = &self.fix_connections.logons;
         registries
             .into_iter()
             .chain(triggered)
@@ -171,6 +172,7 @@ impl Engine {
             .chain(operations.into_iter().flatten())
             .chain(venue.charges_in_quote.then_some(1))
             .chain((connections.len() > 0).then(|| connections.hash()))
+            .chain((logons.len() > 0).then(|| logons.hash()))
             .chain(Some(self.futures.algos_accepted).filter(|count| *count > 0))
             .chain(self.futures.due.iter().take(TRIGGERED_MAX).map(|algo| algo.0))
             .chain(self.epochs.promotions.last().map(|promoted| promoted.epoch))

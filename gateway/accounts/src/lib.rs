@@ -338,6 +338,11 @@ impl Accounts {
         self.orders.get(id).filter(|order| order.contract.is_none())
     }
 
+    /// The highest id of an open order. It visits all of them.
+    pub fn newest_open_order(&self) -> OrderId {
+        self.orders.iter().map(|order| order.id).max().unwrap_or(OrderId::NONE)
+    }
+
     /// Like [`Accounts::order`], and returns orders on contracts too.
     pub fn any_order(&self, id: OrderId) -> Option<&Order> {
         self.orders.get(id)

@@ -153,6 +153,10 @@ impl Connection {
         matches!(&self.state, State::LoggedOn(it) if it.1.is_resending())
     }
 
+    pub const fn is_logging_on(&self) -> bool {
+        matches!(self.state, State::LoggingOn { .. })
+    }
+
     pub const fn is_closed(&self) -> bool {
         matches!(self.state, State::Closed { .. })
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fix::{Message, Reject, msg_type, tag};
+use protocol::Stamp;
 use protocol::fix_session::CompId;
 
 use crate::session::{Clocks, sequence_number};
@@ -18,6 +19,8 @@ const HEARTBEAT_S_MAX: u64 = 3_600;
 pub struct Logon<'a> {
     pub comp_id: CompId,
     pub number: u32,
+    /// Its SendingTime.
+    pub sent: Stamp,
     /// Zero if the session has no heartbeats.
     pub heartbeat: Duration,
     pub resets: bool,
@@ -46,6 +49,7 @@ impl<'a> Logon<'a> {
             })?;
         let number = sequence_number(message, tag::MSG_SEQ_NUM)?;
         clocks.check_sending_time(message)?;
+        let sent = message.time(tag::SENDING_TIME)?.unwrap_or_default();
         if message.number(tag::ENCRYPT_METHOD)? != Some(0) {
             return Err(Reject::value(tag::ENCRYPT_METHOD, "0"));
         }
@@ -66,6 +70,7 @@ impl<'a> Logon<'a> {
         Ok(Logon {
             comp_id,
             number,
+            sent,
             heartbeat: Duration::from_secs(heartbeat),
             resets,
             username,

@@ -17,7 +17,7 @@ use protocol::command::{
 };
 use protocol::event::CommandBegan;
 use protocol::fix_session::{
-    CompId, FixSessionAction, FixSessionUpdate, UpdateFixSession, is_fix_connection,
+    CompId, FixSessionAction, FixSessionUpdate, TimedFixLogon, UpdateFixSession, is_fix_connection,
 };
 use protocol::{
     AccountId, Event, InstrumentId, OrderId, Record, RejectReason, SECOND_NS, Sequence, Stamp,
@@ -357,7 +357,7 @@ impl Store {
         use RejectReason::{Fenced, NotLoggedOn, NumberGap, StaleIncarnation};
         // These commands were not executed. An update that was has counted its number already.
         if matches!(state.rejected, Some(NumberGap | StaleIncarnation | NotLoggedOn | Fenced))
-            || command.kind == UpdateFixSession::KIND
+            || matches!(command.kind, UpdateFixSession::KIND | TimedFixLogon::KIND)
         {
             return;
         }

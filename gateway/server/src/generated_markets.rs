@@ -34,6 +34,8 @@ const DEPTH_SECONDS: u64 = 3;
 /// A side has at most the largest quantity. This leaves room for several levels.
 const DEPTH_MAX: u128 = Quantity::MAX.0 as u128 / 20;
 const OPENING_TIMEOUT: Duration = Duration::from_secs(2);
+/// Prices expire this long after the time that they are for, so that a node that hung sends no old ones.
+const PRICES_TTL_NS: u64 = 5 * SECOND_NS;
 /// The most missed funding payments that one contract makes in a second.
 const PAYMENTS_MAX: usize = 100;
 
@@ -61,10 +63,12 @@ pub(crate) async fn play(gateway: Arc<Gateway>) {
         if !can_send || gateway.host.node.is_disk_low() {
             continue;
         }
-        let Ok(due) = gateway.current_views().map(|core| schedule.take_due(&core)) else { return };
+        let taken = gateway.current_views().map(|core| (schedule.take_due(&core), now(&core)));
+        let Ok((due, time)) = taken else { return };
         let commands = Vec::from_iter(due.into_iter().flat_map(Update::into_commands));
         let mut responses = Vec::new();
-        for command in commands {
+        for mut command in commands {
+            command.envelope_mut().deadline = Stamp(time.0 + PRICES_TTL_NS);
             responses.extend(admin::send(&mut gateway.orders(0), command));
         }
         // What has failed is due again in the next second.

@@ -135,6 +135,12 @@ fn subject(command: &Command, part: CommandPart, names: &Names) -> CommandDetail
         Command::UpdateFixSession(it) => of(it.update.account, InstrumentId::NONE, none, unnamed),
         Command::ReplaceOrder(it) => of(it.account, it.instrument, it.order, unnamed),
         Command::CancelAllOrders(it) => of(it.account, it.instrument, none, unnamed),
+        Command::TimedFixLogon(logon) => {
+            of(logon.plain.update.account, InstrumentId::NONE, none, unnamed)
+        }
+        Command::CancelProtectedOrders(cancel) => {
+            of(cancel.account, InstrumentId::NONE, none, unnamed)
+        }
         Command::MassCancel(it) => of(it.account, it.instrument, none, unnamed),
         Command::NewOrderList(it) => of(it.account, it.instrument, none, it.list_client_order_id),
         Command::CancelOrderList(it) => {

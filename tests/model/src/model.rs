@@ -52,6 +52,7 @@ pub struct Model {
     epochs: Vec<u64>,
     fenced_for: Option<u64>,
     fix_connections: Vec<FixConnection>,
+    newest_logons: BTreeMap<(AccountId, fix_session::CompId), Stamp>,
     /// In these lists, an entry's id is its index plus 1.
     assets: Vec<AssetName>,
     instruments: Vec<Instrument>,
@@ -428,6 +429,8 @@ impl Model {
             Command::ModifyOrder(command) => self.modify_order(command),
             Command::UpdateFixSession(command) => self.update_fix_session(command),
             Command::CancelOrderList(command) => self.cancel_order_list(command),
+            Command::TimedFixLogon(command) => self.timed_fix_logon(command),
+            Command::CancelProtectedOrders(command) => self.cancel_protected_orders(command),
             Command::MassCancel(command) => self.mass_cancel(command),
             Command::SetIdempotencyWindow(command) => self.set_idempotency_window(command),
             Command::RecordConfiguration(command) => self.record_configuration(command),

@@ -2,7 +2,7 @@
 //! identify these lines.
 //!
 //! ```text
-//! fix logon|logon-with-reset|disconnect ACCOUNT COMP_ID session=2147483648
+//! fix logon|logon-with-reset|disconnect ACCOUNT COMP_ID [sent=NANOSECONDS] session=2147483648
 //! fix send|order-status|mass-status ACCOUNT COMP_ID [type=0] [responds=7] [body="112=a\u0001"] session=…
 //! ```
 
@@ -28,5 +28,9 @@ pub(super) fn parse_update(
         msg_type: option_name(words, "type")?.unwrap_or(Text::EMPTY),
         body: Bytes::new(body.as_bytes()).map_err(|error| format!("body: {error}"))?,
     };
-    Ok(UpdateFixSession { envelope: Envelope::INTERNAL, update }.into())
+    let plain = UpdateFixSession { envelope: Envelope::INTERNAL, update };
+    Ok(match words.option("sent") {
+        Some(sent) => TimedFixLogon { plain, sent: Stamp(parse_number(sent)?) }.into(),
+        None => plain.into(),
+    })
 }

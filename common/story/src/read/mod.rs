@@ -15,6 +15,7 @@
 //! alice oco stop_loss sell 1 stop 90 / limit_maker sell 1 @ 110 [list=abc]
 //! alice opo buy 1 @ 100 / sell 0 @ 110             alice cancel list L1 | list=abc [as=id]
 //! mass cancel alice|all [BTCUSDT] [disconnect|client]     kill alice|venue on|off
+//! mass cancel alice orders=3-7
 //! risk alice|all BTCUSDT|all [notional 1000] [orders 5] [day 100] [collar 0.1] | none
 //! rules BTCUSDT [range 0.5..2] [reference 100] [band 0.05] [over 5] [auction 30s]
 //!     [buckets 10x1000ms] | none
@@ -531,6 +532,18 @@ impl StoryParser {
             true => AccountId::NONE,
             false => self.account(words.next("an account")?)?,
         };
+        if let Some(range) = words.option("orders") {
+            let (first, last) = range.split_once('-').ok_or("`orders` is a range such as 3-7")?;
+            let first = OrderId(parse_number(first)?);
+            let last = OrderId(parse_number(last)?);
+            return Ok(CancelProtectedOrders {
+                envelope: Envelope::INTERNAL,
+                account,
+                first,
+                last,
+            }
+            .into());
+        }
         let cause = match words.flag("disconnect") {
             true => MassCancelCause::Disconnect,
             false if words.flag("client") => MassCancelCause::Client,

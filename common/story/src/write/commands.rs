@@ -86,6 +86,10 @@ impl CommandFormatter<'_> {
             | Command::SkipTradeIds(_)
             | Command::SetSourcePosition(_)
             | Command::MoveClock(_) => self.write_mirror_command(command, out),
+            Command::TimedFixLogon(logon) => {
+                self.write_fix_update(&logon.plain.update, out)?;
+                write!(out, " sent={}", logon.sent.0)
+            }
             Command::UpdateFixSession(it) => self.write_fix_update(&it.update, out),
             Command::SetRiskLimits(it) => {
                 write!(out, "risk {} {}", self.or_all(&it.account), self.or_all(&it.symbol))?;
@@ -195,6 +199,10 @@ impl CommandFormatter<'_> {
                     true => Ok(()),
                     false => write!(out, " as={}", self.named(&it.cancel_client_order_id)),
                 }
+            }
+            Command::CancelProtectedOrders(cancel) => {
+                let account = self.account_or_all(cancel.account);
+                write!(out, "mass cancel {account} orders={}-{}", cancel.first, cancel.last)
             }
             Command::MassCancel(it) => {
                 write!(out, "mass cancel {}", self.account_or_all(it.account))?;

@@ -1,6 +1,6 @@
 //! Cancel on disconnect (*ours*): when a connection that enabled it ends, every open order of its accounts is
 //! canceled. The cancel has a deadline, because a very late one would hit orders that the client has placed
-//! since.
+//! since. A cluster has [cancels that name their orders](super::cluster_cancels) instead.
 //!
 //! **Invariants:** an account leaves the queue only when its cancel is in the ring. The ring's last quarter
 //! is closed to orders, so it has room for the cancel; if not, the cancel is retried.

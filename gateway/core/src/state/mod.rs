@@ -10,6 +10,7 @@
 pub mod access;
 mod apis;
 pub mod checkpoints;
+mod cluster_cancels;
 pub mod console;
 pub mod controls;
 pub mod counts;
@@ -19,6 +20,7 @@ mod futures_checkpoint;
 pub mod history_storage;
 pub mod host;
 mod job_queue;
+mod late_orders;
 pub mod limits;
 pub mod link;
 mod order_core;

@@ -6,12 +6,13 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use protocol::command::{AcknowledgeKeys, MassCancel, SetRules};
 use protocol::event::CommandBegan;
-use protocol::rules::RULES_OPERATIONS;
+use protocol::rules::{RULES_OPERATIONS, RULES_TRADING_DAYS};
 use protocol::{AccountId, ApiKey, Command, Event, OrderId, Origin, Record, RejectReason, Stamp};
 use status::SiteRole;
 use tracing::warn;
 
 use super::apis::{ActiveApis, Apis, ClientApi};
+use super::cluster_cancels::ClusterCancels;
 use super::disconnect::{DisconnectCancels, DisconnectProtection};
 use super::failure::Failure;
 use super::host::Host;
@@ -61,6 +62,8 @@ pub struct OrderCore {
     result_events: Vec<Event>,
     awaits_result: bool,
     disconnect_cancels: DisconnectCancels,
+    /// `None` outside of a cluster.
+    cluster_cancels: Option<ClusterCancels>,
     sweep: Sweep,
 }
 
@@ -89,6 +92,12 @@ impl OrderCore {
             result_events: Vec::new(),
             awaits_result: false,
             disconnect_cancels: DisconnectCancels::default(),
+            cluster_cancels: views
+                .shared
+                .host
+                .cluster
+                .is_some()
+                .then(|| ClusterCancels::new(views.views.accounts.newest_open_order())),
             sweep: Sweep::default(),
         }
     }
@@ -147,7 +156,9 @@ impl OrderCore {
         let OrderState { ref shared, keys_changed: sequence, rules_version, .. } = self.state;
         let SharedState { host, .. } = shared.as_ref();
         // A FIX session closes when an update fails, and its pending orders would get no reports.
-        if shared.is_draining() && !matches!(command, Command::UpdateFixSession(_)) {
+        if shared.is_draining()
+            && !matches!(command, Command::UpdateFixSession(_) | Command::TimedFixLogon(_))
+        {
             return Err(Failure::Stopping);
         }
         match host.node.site_role() {
@@ -164,7 +175,8 @@ impl OrderCore {
             && let Some(instrument) = command.places_order_on()
         {
             for mut prices in missed_prices(instrument, self.state.now()) {
-                *prices.envelope_mut() = NO_REQUEST;
+                *prices.envelope_mut() =
+                    protocol::Envelope { deadline: self.state.own_deadline(), ..NO_REQUEST };
                 self.link.send(&mut prices).map_err(|RingFull| Failure::Busy)?;
             }
         }
@@ -193,6 +205,9 @@ impl OrderCore {
         if has_events {
             self.apply_events()?;
         }
+        if let Some(cancels) = &mut self.cluster_cancels {
+            cancels.send(self.link.as_mut());
+        }
         if self.target == self.position && self.ready_reads > 0 {
             let ready = self.reads.take(std::mem::take(&mut self.ready_reads));
             ready.into_iter().for_each(|read| (read.reader)(Ok(self)));
@@ -212,6 +227,7 @@ impl OrderCore {
             pending,
             result_events,
             awaits_result,
+            cluster_cancels: self.cluster_cancels.as_mut(),
         };
         // Until the target is reached the last command may be incomplete, and its rest comes with the next poll.
         if link
@@ -288,10 +304,29 @@ impl OrderCore {
     pub fn cancel_on_disconnect(&mut self, protection: &mut DisconnectProtection) {
         let accounts = protection.take();
         let is_primary = self.state.shared.host.node.site_role() == SiteRole::Primary;
-        if is_primary && !self.state.shared.is_stopping() && !accounts.is_empty() {
+        if !is_primary || self.state.shared.is_stopping() {
+            return;
+        }
+        if let Some(cancels) = &mut self.cluster_cancels
+            && self.state.rules_version >= RULES_TRADING_DAYS
+        {
+            for account in accounts {
+                cancels.add(account, self.state.now());
+            }
+            cancels.send(self.link.as_mut());
+        } else if !accounts.is_empty() {
             self.disconnect_cancels.add(accounts, self.state.own_deadline());
             self.disconnect_cancels.send(self.link.as_mut());
         }
+    }
+
+    /// Whether this node has just hung or been cut off, so that a cancel on disconnect spares the orders of that time.
+    pub fn has_just_stalled(&self) -> bool {
+        self.state.rules_version >= RULES_TRADING_DAYS
+            && self
+                .cluster_cancels
+                .as_ref()
+                .is_some_and(|cancels| cancels.late.is_recovering(Instant::now()))
     }
 
     /// Once a second, fails the requests that have timed out, with "outcome unknown". Without a leader it
@@ -352,12 +387,16 @@ struct EventPass<'a> {
     pending: &'a mut PendingRequests,
     result_events: &'a mut Vec<Event>,
     awaits_result: &'a mut bool,
+    cluster_cancels: Option<&'a mut ClusterCancels>,
 }
 
 impl EventPass<'_> {
     fn apply_all(&mut self, events: &[Event], first: &CommandBegan) {
         self.state.accounts.look_ahead(events);
         with_commands(events, first).for_each(|(event, command)| self.apply(event, command));
+        if let Some(cancels) = &mut self.cluster_cancels {
+            cancels.apply_all(events, first, self.origin);
+        }
     }
 
     #[inline]

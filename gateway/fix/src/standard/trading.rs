@@ -15,9 +15,9 @@ use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, PendingResponse};
 use gateway_core::wire::threads::Thread;
 use protocol::command::key_permission;
-use protocol::fix_session::{FixSessionAction, UpdateFixSession};
-use protocol::rules::RULES_FIX;
-use protocol::{Envelope, Event, Sequence};
+use protocol::fix_session::{FixSessionAction, TimedFixLogon, UpdateFixSession};
+use protocol::rules::{RULES_FIX, RULES_TRADING_DAYS};
+use protocol::{Envelope, Event, Sequence, Stamp};
 use tokio::time::Instant;
 
 use super::connections::{Connections, StandardFix};
@@ -43,6 +43,8 @@ pub(super) struct TradingSession {
     requester: Arc<Requester>,
     /// The Logon, which has been handled, is still to be passed in.
     awaits_own_logon: bool,
+    /// The SendingTime of the Logon.
+    logon_sent: Stamp,
     protection: DisconnectProtection,
     /// A time in the past, for a timeout that is due at once.
     opened: Instant,
@@ -100,7 +102,7 @@ impl TradingSession {
         budget.charge(if may_trade { 0 } else { 2 }, Instant::now());
         let shared = Shared::new(admitted, connection);
         let requester = Arc::new(Requester { shared, connections: Arc::clone(&api.connections) });
-        if !send_update(core, &requester, id, update) {
+        if !send_update(core, &requester, id, logon.sent, update) {
             return Err("-1008 This node has no leader, or is overloaded. Connect again, or to another node.".into());
         }
         api.connections.lock().trading.add(&requester.shared);
@@ -111,6 +113,7 @@ impl TradingSession {
             api: api.clone(),
             requester,
             awaits_own_logon: true,
+            logon_sent: logon.sent,
             protection,
             opened: Instant::now(),
             requests_until_return: 0,
@@ -211,7 +214,7 @@ impl TradingSession {
                 msg_type::SECURITY_STATUS | msg_type::TRADING_SESSION_STATUS
             );
             commands += u32::from(is_response || !is_status);
-            if !send_update(core, &self.requester, state.connection.id, update) {
+            if !send_update(core, &self.requester, state.connection.id, self.logon_sent, update) {
                 state.connection.close();
                 state.connection.end_reason = Some("the log takes no commands now".into());
             }
@@ -295,18 +298,23 @@ fn send_update(
     core: &mut OrderGuard<'_>,
     requester: &Arc<Requester>,
     id: ConnectionId,
+    logon_sent: Stamp,
     (received, update): Update,
 ) -> bool {
     let sender =
         CommandSender { numbers: Some((id.number, received)), ..CommandSender::of(update.account) };
     // It needs no deadline, because the engine rejects it once another connection has the session.
-    let command = UpdateFixSession { envelope: Envelope::INTERNAL, update }.into();
+    let plain = UpdateFixSession { envelope: Envelope::INTERNAL, update };
+    let is_logon =
+        matches!(update.action, FixSessionAction::Logon | FixSessionAction::LogonWithReset);
+    let is_timed = is_logon
+        && core.state.shared.host.cluster.is_some()
+        && core.state.rules_version >= RULES_TRADING_DAYS;
+    let command =
+        if is_timed { TimedFixLogon { plain, sent: logon_sent }.into() } else { plain.into() };
     let pending = PendingUpdate {
         requester: Arc::clone(requester),
-        is_logon: matches!(
-            update.action,
-            FixSessionAction::Logon | FixSessionAction::LogonWithReset
-        ),
+        is_logon,
         counted: PendingResponse::of(requester.shared.outbox()),
     };
     core.send(command, sender, Box::new(pending)).is_ok()
@@ -449,6 +457,8 @@ impl Session for TradingSession {
         let shared = &self.requester.shared;
         self.api.early_messages[core.index].lock().connections.remove(shared);
         let mut state = shared.lock();
+        // The engine may still reject its Logon.
+        let is_logging_on = state.connection.is_logging_on();
         state.connection.close();
         let (Admitted { client, comp_ids, .. }, connection) = (&shared.admitted, &state.connection);
         let log =
@@ -458,12 +468,19 @@ impl Session for TradingSession {
             comp_ids.client.as_str(),
             connection.end_reason.as_deref().unwrap_or(session_log::reason_of(reason)),
         );
-        // The client has logged on again, and the orders may be those of the new connection.
-        if !state.connection.is_replaced() {
-            send_update(core, &self.requester, connection.id, connection.last_update());
-            if !connection.is_rejected {
-                core.cancel_on_disconnect(&mut self.protection);
-            }
+        if !connection.is_replaced() {
+            send_update(
+                core,
+                &self.requester,
+                connection.id,
+                self.logon_sent,
+                connection.last_update(),
+            );
+        }
+        // A session that is taken over keeps its orders. But the client of a node that hung has left before its Logon.
+        let is_taken_over = connection.is_replaced() && !core.has_just_stalled();
+        if !is_taken_over && !is_logging_on && !connection.is_rejected {
+            core.cancel_on_disconnect(&mut self.protection);
         }
         let requester = Arc::clone(&self.requester);
         core.query(Box::new(move |_| {

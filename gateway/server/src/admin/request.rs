@@ -164,7 +164,7 @@ pub(crate) fn send(
     mut command: Command,
 ) -> Result<oneshot::Receiver<Result<u64, ApiError>>, ApiError> {
     let (sender, receiver) = oneshot::channel();
-    command.envelope_mut().deadline = core.state.own_deadline();
+    command.envelope_mut().deadline = command.envelope().deadline.min(core.state.own_deadline());
     let operator = CommandSender::of(AccountId::VENUE);
     core.send(command, operator, Box::new(PendingAdminRequest(sender))).map_err(|(why, _)| why)?;
     Ok(receiver)

@@ -416,7 +416,14 @@ impl Exchange {
                 cancel_client_order_id: client_order_id(choices),
             }
             .into(),
-            185..188 => MassCancel {
+            187 => CancelProtectedOrders {
+                envelope,
+                account: AccountId(u32::from(choices.byte() % 4)),
+                first: OrderId(u64::from(choices.byte() % 16)),
+                last: OrderId(choices.byte().into()),
+            }
+            .into(),
+            185..187 => MassCancel {
                 envelope,
                 account: if choices.byte() < 64 { AccountId(0) } else { account(choices) },
                 instrument: if choices.byte() < 64 {
@@ -436,7 +443,11 @@ impl Exchange {
                     msg_type: Text::EMPTY,
                     body: Bytes::EMPTY,
                 };
-                UpdateFixSession { envelope, update }.into()
+                let plain = UpdateFixSession { envelope, update };
+                match choices.byte() {
+                    ..192 => plain.into(),
+                    sent => fix_session::TimedFixLogon { plain, sent: Stamp(sent.into()) }.into(),
+                }
             }
             191 => self.fence_or_promotion(choices),
             192..200 => Tick { envelope }.into(),
@@ -463,7 +474,7 @@ impl Exchange {
         let slot = self.slots[choices.below(self.slots.len())];
         let numbered = command.is_numbered();
         let is_late = command.is_order() && choices.byte() == 255;
-        let is_of_fix = matches!(command, Command::UpdateFixSession(_));
+        let is_of_fix = matches!(command, Command::UpdateFixSession(_) | Command::TimedFixLogon(_));
         let envelope = command.envelope_mut();
         envelope.origin = match choices.byte() {
             _ if !numbered => Origin { incarnation: 0, number: 0, ..slot },

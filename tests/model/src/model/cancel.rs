@@ -98,6 +98,27 @@ impl Model {
         Ok(())
     }
 
+    pub(super) fn cancel_protected_orders(
+        &mut self,
+        command: &CancelProtectedOrders,
+    ) -> CheckResult {
+        if self.rules < 19 {
+            return Err(RejectReason::UnknownRules);
+        }
+        if !(1..=self.accounts.len()).contains(&(command.account.0 as usize)) {
+            return Err(RejectReason::UnknownAccount);
+        }
+        let ids = self
+            .orders
+            .values()
+            .filter(|order| order.contract.is_none() && order.request.account == command.account)
+            .map(|order| order.id)
+            .filter(|id| command.first <= *id && *id <= command.last)
+            .collect();
+        self.close_each(ids, OrderStatus::Canceled, CloseReason::Disconnected);
+        Ok(())
+    }
+
     /// An id of `NONE` means every account or every instrument.
     pub(super) fn cancel_everything(
         &mut self,

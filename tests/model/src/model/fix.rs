@@ -22,6 +22,7 @@ impl Model {
             && command.is_numbered()
             && FIX_CONNECTION_IDS.contains(&envelope.session)
             && !matches!(command, Command::UpdateFixSession(it) if is_logon(it.update.action))
+            && !matches!(command, Command::TimedFixLogon(timed) if is_logon(timed.plain.update.action))
             && !self.fix_connections.iter().any(|it| it.has_sent(envelope))
     }
 
@@ -43,6 +44,19 @@ impl Model {
             self.fix_connections.retain(|it| *it != connection);
         }
         self.emit(FixSessionUpdated { update });
+        Ok(())
+    }
+
+    pub(super) fn timed_fix_logon(&mut self, command: &TimedFixLogon) -> CheckResult {
+        if self.rules < 19 {
+            return Err(RejectReason::UnknownRules);
+        }
+        let session = (command.plain.update.account, command.plain.update.comp_id);
+        if self.newest_logons.get(&session) > Some(&command.sent) {
+            return Err(RejectReason::NotLoggedOn);
+        }
+        self.update_fix_session(&command.plain)?;
+        self.newest_logons.insert(session, command.sent);
         Ok(())
     }
 

@@ -113,6 +113,16 @@ impl RandomLog {
                 self.choose_time_in_force(&mut list.orders[0].request);
                 Command::NewOrderList(list)
             }
+            Command::UpdateFixSession(plain) if self.random.one_in(2) => {
+                let sent = Stamp(self.now - self.random.below(4 * DAY_NS));
+                fix_session::TimedFixLogon { plain: *plain, sent }.into()
+            }
+            Command::CancelOrder(CancelOrder { envelope, account, order, .. })
+                if self.random.one_in(8) =>
+            {
+                let first = OrderId(order.0.saturating_sub(self.random.below(20)));
+                CancelProtectedOrders { envelope, account, first, last: order }.into()
+            }
             other => other,
         };
     }
