@@ -19,6 +19,7 @@ use node::seal::Sealer;
 use node::{NodeHandle, Site, StageTimes};
 use node_link::{NodeLink, now};
 use protocol::command::AccountName;
+use protocol::epoch::Epochs;
 use protocol::{ApiKey, Sequence};
 use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
@@ -218,6 +219,10 @@ struct OwnSite(Arc<Site>);
 impl SiteControl for OwnSite {
     fn state(&self) -> SiteState {
         self.0.state()
+    }
+
+    fn epochs(&self) -> Epochs {
+        self.0.epochs()
     }
 
     fn lag(&self) -> Option<Lag> {

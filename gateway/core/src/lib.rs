@@ -32,4 +32,5 @@ pub use state::{
     EventLink, EventLogError, ExplainError, FeedLink, FeedPollResult, Host, Link, NodeState,
     RingFull, StopNotice, Views, WakeSignal, host::ReportState,
 };
+pub use stop::CLUSTER_NOTICE;
 pub use wire::fairness::SocketCounter;

@@ -4,12 +4,15 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use protocol::Stamp;
+use websocket::Codec;
 
 use crate::Gateway;
 use crate::state::StopNotice;
+use crate::wire::outbox::Close;
+use crate::wire::socket::{CLOSE_TIMEOUT, EndReason};
 
 /// The default in a cluster. The clients of a single node have nowhere to go, so it gives no notice.
-const CLUSTER_NOTICE: Duration = Duration::from_secs(5);
+pub const CLUSTER_NOTICE: Duration = Duration::from_secs(5);
 /// Clients of REST keep no connection that shows them. They have left when no request has come for this long.
 const QUIET_TIME: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -33,6 +36,28 @@ impl Gateway {
         for thread in &self.order_threads {
             thread.lock().apis.each().for_each(|mut api| api.announce_stop(notice));
         }
+    }
+
+    /// Whether a client that leaves now may have subscribed on a node that is ahead of this one.
+    #[inline]
+    pub fn are_clients_moving(&self) -> bool {
+        self.host.cluster.is_some() && self.shared.is_stopping()
+    }
+
+    /// Holds back the response to the close frame of a client that moves. The caller then awaits
+    /// [`Gateway::catch_up_for_move`].
+    pub fn delay_close(&self, ended: EndReason, codec: &mut Codec) -> EndReason {
+        if ended.is_some() || !self.are_clients_moving() {
+            return ended;
+        }
+        codec.out.clear();
+        Some(Close::Moved)
+    }
+
+    /// Queues the messages of all events that any node has published.
+    pub async fn catch_up_for_move(&self) {
+        let _ = tokio::time::timeout(CLOSE_TIMEOUT, self.catch_up_with_cluster(0)).await;
+        drop(self.current_views());
     }
 
     /// Blocks until the clients have left, or until the deadline. Returns the number of connections that are left.

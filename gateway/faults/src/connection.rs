@@ -8,10 +8,12 @@ use std::time::Duration;
 
 use accounts::Accounts;
 use binance_futures::streams::is_like_listen_key;
+use gateway_core::StopNotice;
 use gateway_core::wire::intercept::Forwarded;
 use gateway_core::wire::outbox::Close;
 use parking_lot::Mutex;
 use protocol::ApiKey;
+use protocol::Stamp;
 use tokio::time::Instant;
 
 use crate::event::{Event, USER};
@@ -27,8 +29,13 @@ use crate::state::{Client, Owner, State};
 const ACCOUNTS_MAX: usize = 1_024;
 /// All messages of a FIX connection keep their order, as if they were of this one stream.
 const ONLY_STREAM: &str = "";
+/// A close waits at least this long, so that its notice is written first.
+const NOTICE_TIME_MIN: Duration = Duration::from_millis(100);
 /// How a record shows a listen key that is not valid.
 const EXPIRED_KEY: &str = "expired";
+
+/// Sends `serverShutdown` in the format of a connection.
+type SendNotice = Box<dyn Fn(&Connection, StopNotice) + Send + Sync>;
 
 /// The rules' view of one connection, and the messages that they hold back.
 pub(crate) struct Connection {
@@ -37,6 +44,10 @@ pub(crate) struct Connection {
     opened: Instant,
     /// Wakes the task that serves it.
     waker: OnceLock<Box<dyn Fn() + Send + Sync>>,
+    /// A FIX connection has none.
+    send_notice: OnceLock<SendNotice>,
+    /// The place in the queue of the close that a `shutdown` rule has announced.
+    announced_close: OnceLock<(Instant, u64)>,
     /// It has messages or a cut that its task has not taken.
     has_work: AtomicBool,
     inner: Mutex<Inner>,
@@ -128,6 +139,8 @@ impl Connection {
             client,
             opened: Instant::now(),
             waker: OnceLock::new(),
+            send_notice: OnceLock::new(),
+            announced_close: OnceLock::new(),
             has_work: AtomicBool::new(false),
             inner: Mutex::default(),
         }
@@ -140,6 +153,14 @@ impl Connection {
 
     pub(crate) fn wake_with(&self, waker: Box<dyn Fn() + Send + Sync>) {
         self.waker.get_or_init(|| waker);
+    }
+
+    pub(crate) fn send_notices_with(&self, send: SendNotice) {
+        self.send_notice.get_or_init(|| send);
+    }
+
+    pub(crate) fn has_announced_stop(&self) -> bool {
+        self.announced_close.get().is_some()
     }
 
     pub(crate) fn closed(&self, is_by_server: bool) {
@@ -258,6 +279,27 @@ impl Connection {
         if let Some(Action::Cut { cut, .. }) = plan.exclusive {
             self.send(Vec::new(), Some(cut), plan.rule());
         }
+    }
+
+    /// Applies a new `shutdown` rule. The streams must not be locked.
+    pub(crate) fn apply_shutdown_rule(&self, id: u64, at: LogPosition) {
+        let Some(send_notice) = self.send_notice.get().filter(|_| !self.has_announced_stop())
+        else {
+            return;
+        };
+        let plan = self.decide(Kind::OpenSocket, Some(id), at, "open socket");
+        let Some(Action::Shutdown { hold }) = plan.exclusive else { return };
+        let close = Message {
+            cut: Some(Cut::Close(Close::ShuttingDown.frame().0)),
+            rule: plan.rule().map(str::to_owned),
+            ..Message::default()
+        };
+        let due = Instant::now() + hold.max(NOTICE_TIME_MIN);
+        let place = self.inner.lock().push(due, close);
+        self.announced_close.get_or_init(|| place);
+        self.has_work.store(true, Ordering::Relaxed);
+        let closes = Stamp(at.time.0 + hold.as_nanos() as u64);
+        send_notice(self, StopNotice { sent: at.time, closes });
     }
 
     /// Applies a new `expire` rule, and returns the listen keys that it hits. The core must not be locked.
@@ -408,6 +450,10 @@ impl Connection {
     /// Takes the messages that are due now; with `is_last`, all of them.
     pub(crate) fn take_due(&self, is_last: bool) -> Due {
         let (mut inner, mut due, now) = (self.inner.lock(), Due::default(), Instant::now());
+        // The client has left in time.
+        if is_last && let Some(close) = self.announced_close.get() {
+            inner.remove(*close);
+        }
         while inner.cut_by.is_none()
             && let Some(key) =
                 inner.queue.keys().next().copied().filter(|it| is_last || it.0 <= now)
@@ -452,6 +498,7 @@ impl Due {
 fn effect(plan: &Plan) -> &'static str {
     match plan.exclusive {
         Some(Action::Drop) => "dropped",
+        Some(Action::Shutdown { .. }) => "told to move",
         Some(Action::Expire) => "expired",
         Some(Action::Repeat) => "sent twice",
         Some(Action::Swap { .. }) => "sent out of order",

@@ -147,6 +147,7 @@ impl Faults {
             Action::Cut { .. } if on.contains(&Target::Connect) => {
                 self.cut_sockets(id, on.len() == 1)
             }
+            Action::Shutdown { .. } => self.announce_stop(id),
             Action::Expire => self.expire_listen_keys(id),
             _ => {}
         }
@@ -184,6 +185,15 @@ impl Faults {
         self.open_connections().iter().for_each(|it| it.apply_cut_rule(id, at));
         let mut rules = self.state.rules();
         rules.entries.iter_mut().filter(|it| it.id == id).for_each(|it| it.is_spent = is_all);
+    }
+
+    /// Applies a `shutdown` rule to the open sockets.
+    fn announce_stop(&self, id: u64) {
+        let at = self.state.position();
+        self.open_connections().iter().for_each(|open| open.apply_shutdown_rule(id, at));
+        if let Some(entry) = self.state.rules().entries.iter_mut().find(|entry| entry.id == id) {
+            entry.is_spent = true;
+        }
     }
 
     /// Applies an `expire` rule to the open sockets.

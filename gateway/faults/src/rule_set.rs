@@ -259,7 +259,9 @@ impl Entry {
         let kind = subject.kind;
         match (target, kind) {
             (Target::Connect, _) => match self.rule.action {
-                Action::Cut { .. } | Action::Expire => kind == Kind::OpenSocket,
+                Action::Cut { .. } | Action::Expire | Action::Shutdown { .. } => {
+                    kind == Kind::OpenSocket
+                }
                 Action::Silence { .. } => {
                     matches!(kind, Kind::Response | Kind::User { .. } | Kind::Stream(_))
                 }

@@ -346,6 +346,15 @@ fn weight(limits: &[Value]) -> Option<u64> {
 impl Interceptor for SocketInterceptor {
     fn opened(&self, outbox: &Arc<Outbox>) {
         let outbox = self.outbox.get_or_init(|| Arc::downgrade(outbox)).clone();
+        let notified = outbox.clone();
+        let sbe = self.handshake.sbe;
+        self.connection.send_notices_with(Box::new(move |connection, notice| {
+            let Some(outbox) = notified.upgrade() else { return };
+            let apis = [&connection.state.spot, &connection.state.futures];
+            if !apis.iter().any(|api| api.streams.market.lock().send_notice_to(&outbox, notice)) {
+                binance_api::send_notice(&outbox, sbe, notice);
+            }
+        }));
         let wake = move || outbox.upgrade().iter().for_each(|it| it.interrupt());
         self.connection.wake_with(Box::new(wake));
         self.connection.record_open(&self.handshake.path);
@@ -401,6 +410,10 @@ impl Interceptor for SocketInterceptor {
             "UNSUBSCRIBE" => self.connection.unsubscribe(&names),
             _ => {}
         }
+    }
+
+    fn has_announced_stop(&self) -> bool {
+        self.connection.has_announced_stop()
     }
 
     fn is_mute(&self) -> bool {

@@ -4,7 +4,9 @@ use std::io;
 use std::sync::Arc;
 
 use axum::body::{Body, BodyDataStream, Bytes};
+use binance_api::server_shutdown;
 use futures_util::{StreamExt, stream};
+use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::fairness::Fairness;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
@@ -33,6 +35,11 @@ pub(crate) fn intercept(
     let woken = Arc::new(Notify::new());
     let waker = Arc::clone(&woken);
     connection.wake_with(Box::new(move || waker.notify_one()));
+    connection.send_notices_with(Box::new(|connection, notice| {
+        let payload = Json::of(TimeUnit::Millisecond, |json| server_shutdown(json, notice));
+        let data = format!(r#"{{"stream":"!serverShutdown","data":{payload}}}"#);
+        connection.send(format!("event: serverShutdown\ndata: {data}\n\n").into(), None, None);
+    }));
     connection.record_open(path);
     let source = Some(body.into_data_stream());
     let relay = Relay { connection, fairness, source, woken, next_due: None, is_broken: false };

@@ -199,6 +199,10 @@ impl<'a> Task<'a> {
                 self.fairness.yield_now().await;
                 // Another node may have just added its key.
                 self.gateway.catch_up_with_cluster(self.placement.order_thread).await;
+            } else if has_input && self.gateway.are_clients_moving() && self.loses_later_messages()
+            {
+                // The input may be a Logout.
+                self.gateway.catch_up_for_move().await;
             }
             let now = Instant::now();
             if has_input {
@@ -222,6 +226,10 @@ impl<'a> Task<'a> {
                 ReadProgress::All | ReadProgress::Paused => self.fairness.yield_if_due().await,
             }
         }
+    }
+
+    fn loses_later_messages(&self) -> bool {
+        self.session.as_ref().is_some_and(|(session, _)| !session.is_resumable())
     }
 
     fn thread(&self) -> Thread {

@@ -29,6 +29,8 @@ use status::SiteRole;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
+use crate::event_source;
+
 /// The size limit of a request's headers, in addition to that of its query.
 pub(crate) const HEADERS_BYTES_MAX: usize = 32 * 1024;
 /// The path prefix of the admin API.
@@ -63,15 +65,16 @@ impl App {
     }
 
     async fn call(&self, peer: &Peer, request: hyper::Request<Incoming>) -> io::Result<Response> {
+        let adapt = event_source::adapter(&request);
         let Some(faults) = self.faults.as_ref().filter(|it| is_intercepted(it, peer, &request))
         else {
             let Ok(response) = self.routes.call(request).await;
-            return Ok(response);
+            return Ok(adapt(response));
         };
         let routes = self.routes.clone();
-        let serve = |request| async move {
+        let serve = move |request| async move {
             let Ok(response) = routes.call(request).await;
-            response
+            adapt(response)
         };
         let handled = Box::pin(handle_http(faults, peer, request.map(Body::new), serve)).await;
         handled.map_err(|Disconnect| io::ErrorKind::ConnectionAborted.into())
@@ -169,7 +172,8 @@ async fn handle_request(
     let mut response = match peer.is_spare && !is_reserved_path {
         true => {
             let text = "Too many open sockets: see server.sockets_max.";
-            error_response(StatusCode::SERVICE_UNAVAILABLE, &ApiError::new(-1034, text))
+            let adapt = event_source::adapter(&request);
+            adapt(error_response(StatusCode::SERVICE_UNAVAILABLE, &ApiError::new(-1034, text)))
         }
         false => {
             request.extensions_mut().insert(ConnectInfo(peer.clone()));

@@ -9,6 +9,7 @@ mod admin;
 mod apis;
 mod connections;
 pub mod description;
+mod event_source;
 pub mod fallback;
 pub mod generated_markets;
 mod metrics;

@@ -36,7 +36,9 @@ pub mod usual_order;
 pub mod window;
 
 pub use api::Api;
+pub use binance_streams::payload::server_shutdown;
 pub use binary::Sbe;
 pub use credentials::session_key;
 pub use rate_limit_key::over_the_limit;
 pub use reply::{ApiResponse, socket_response};
+pub use sessions::send_notice;

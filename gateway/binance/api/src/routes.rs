@@ -317,7 +317,10 @@ pub async fn sse_route(
         Ok(unit) => unit,
         Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
     };
-    if let Err(rejected) = count_connect(&api.gateway, &peer) {
+    // Browsers retry until the node is current, which must not use up their attempts.
+    let is_counted =
+        api.gateway.shared.is_stopping() || api.gateway.host.check_is_current().is_ok();
+    if is_counted && let Err(rejected) = count_connect(&api.gateway, &peer) {
         return *rejected;
     }
     let names = stream_names_of("/stream", query);

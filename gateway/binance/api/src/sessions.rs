@@ -54,7 +54,8 @@ impl ClientApi<OrderState> for Sessions {
     }
 }
 
-fn send_notice(outbox: &Outbox, sbe: Option<Sbe>, notice: StopNotice) {
+/// Sends `serverShutdown` on a connection of the WebSocket API.
+pub fn send_notice(outbox: &Outbox, sbe: Option<Sbe>, notice: StopNotice) {
     let unit = if sbe.is_some() { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
     let event = Json::of(unit, |json| server_shutdown(json, notice));
     match sbe {

@@ -108,13 +108,18 @@ pub async fn serve(
         if protected.is_none() && session.protection.is_enabled() {
             protected = fairness.protect();
         }
-        progress
+        progress.map_err(|ended| gateway.delay_close(ended, codec))
     };
     let ended = run_connection(&mut socket, &outbox, &gateway.options, fairness, read).await;
+    if ended == Some(Close::Moved) {
+        gateway.catch_up_for_move().await;
+    }
     // Clean up first, because the close handshake takes time.
     {
         let mut core = gateway.orders(thread);
-        core.cancel_on_disconnect(&mut session.protection);
+        if !fairness.interceptor().is_some_and(|faults| faults.has_announced_stop()) {
+            core.cancel_on_disconnect(&mut session.protection);
+        }
         console::log_off(&mut core.state, connection);
         if let Some(subscriptions) = session.subscriptions {
             subscriptions.lock().disconnected(connection);

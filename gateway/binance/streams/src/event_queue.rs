@@ -32,10 +32,21 @@ struct QueueState {
     bytes: usize,
     /// Id of the newest message that was pushed.
     newest: EventId,
+    /// All messages before this sequence have been pushed.
+    reached: Sequence,
     /// `serverShutdown`, which is written after the messages that wait.
     notice: Option<Arc<str>>,
     end: Option<End>,
     pacing: Pacing,
+}
+
+impl QueueState {
+    fn write_progress(&mut self, writer: &mut EventWriter, into: &mut String) {
+        if self.messages.is_empty() && self.reached > self.newest.sequence {
+            self.newest = EventId { sequence: self.reached, count: 0 };
+            writer.write_progress(into, self.newest);
+        }
+    }
 }
 
 /// The send queue of one subscriber. The sender never blocks: a full queue ends the subscription.
@@ -62,6 +73,7 @@ impl EventQueue {
             messages,
             bytes: 0,
             newest,
+            reached: Sequence::NONE,
             notice: None,
             end: None,
             pacing: Pacing::Off,
@@ -104,6 +116,20 @@ impl EventQueue {
         }
     }
 
+    pub(super) fn set_reached(&self, sequence: Sequence) {
+        self.state.lock().reached = sequence;
+    }
+
+    /// Gives the subscriber of a quiet stream a recent id. A node that has started since its last message could not
+    /// tell from the old id that it has missed nothing.
+    pub(super) fn write_progress(&self, writer: &mut EventWriter, into: &mut String) {
+        let mut waiting = self.state.lock();
+        // A full queue has dropped its messages.
+        if waiting.end.is_none() {
+            waiting.write_progress(writer, into);
+        }
+    }
+
     pub(super) fn push_notice(&self, notice: Arc<str>) {
         self.state.lock().notice = Some(notice);
         self.ready.notify_one();
@@ -125,6 +151,7 @@ impl EventQueue {
             let Some((id, kind, message)) = waiting.messages.pop_front() else {
                 waiting.pacing.drained();
                 if let Some(notice) = waiting.notice.take() {
+                    waiting.write_progress(writer, into);
                     into.extend(["event: serverShutdown\ndata: ", &notice, "\n\n"]);
                 }
                 return waiting.end;

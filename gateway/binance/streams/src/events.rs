@@ -42,7 +42,7 @@ use super::event_queue::{CHUNK_BYTES, End, EventQueue};
 use super::missed::{Backlog, SubscriptionStart};
 use super::name::{Name, Stream, VenueTopic};
 use super::other_nodes::{SeenBooks, remove_seen};
-use super::position::{ClusterPosition, EventWriter};
+use super::position::{ClusterPosition, EventWriter, parse_id};
 use super::request_log::log_http_request;
 use super::server::StreamServer;
 use super::silence::{silence_over_http, similar_name};
@@ -123,8 +123,9 @@ async fn open(
     let stream_of = server.market.lock().publisher.dialect.stream_of;
     let names = parse_names(streams, gateway.options.streams_max, stream_of)?;
     let _admitted = gateway.admit().ok_or_else(ApiError::busy)?;
+    let epochs = gateway.host.site.as_ref().map(|site| site.epochs()).unwrap_or_default();
     // An invalid id is treated like one that is no longer kept.
-    let (id, position) = last_event_id.and_then(ClusterPosition::parse).unzip();
+    let (id, position) = last_event_id.and_then(|text| parse_id(text, &epochs)).unzip();
     let (mut resume, position) = (last_event_id.map(|_| id), position.flatten());
     let node = gateway.host.cluster_state().map(|it| it.node);
     let _announced = match node {
@@ -158,7 +159,7 @@ async fn open(
         return Err(ApiError::busy());
     }
     let follows_log = matches!(names.as_slice(), [Name { stream: Some(Stream::Of { .. }), .. }]);
-    let mut writer = EventWriter::default();
+    let mut writer = EventWriter { epoch: epochs.current(), ..EventWriter::default() };
     if let Some(node) = node.filter(|_| !follows_log) {
         let sequence = start.missed.as_ref().map_or(start.at, |it| it.after).sequence;
         let mut own = ClusterPosition { node, sequence, ..ClusterPosition::default() };
@@ -314,7 +315,10 @@ impl Reader {
             }
             tokio::select! {
                 () = self.queue.ready.notified() => {}
-                () = sleep(KEEP_ALIVE) => chunk.push_str(": keep-alive\n\n"),
+                () = sleep(KEEP_ALIVE) => {
+                    self.queue.write_progress(&mut self.writer, &mut chunk);
+                    chunk.push_str(": keep-alive\n\n");
+                }
             }
         }
     }

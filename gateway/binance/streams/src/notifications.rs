@@ -58,6 +58,7 @@ impl ClientApi for Streams {
 
     fn sweep(&mut self, _: Stamp, views: &Views) {
         self.publish_mirrors(|| views.host.fidelity());
+        self.report_progress();
     }
 
     fn end_market_streams(&mut self, now: Stamp, reason: Close) {

@@ -14,7 +14,7 @@ use super::name::{Name, Stream};
 use super::position::{BOOKS_MAX, ClusterPosition};
 use super::registry::Streams;
 use super::source::source_of;
-use super::subscribers::combined;
+use super::subscribers::{Sink, combined};
 
 /// For each book of another venue, the ordinal of the last message that a subscriber has had.
 pub(super) type SeenBooks = BTreeMap<u32, u64>;
@@ -41,6 +41,18 @@ impl Streams {
     pub fn write_announcement(&mut self, text: &mut String) {
         self.announced.retain(|line| Arc::strong_count(line) > 1);
         text.extend(self.announced.iter().map(|it| &**it));
+    }
+
+    /// In a cluster, tells the queues how far this node is.
+    pub(super) fn report_progress(&self) {
+        if self.announced.is_empty() {
+            return;
+        }
+        for connection in self.connections.values() {
+            if let Sink::Events(queue) = &connection.sink {
+                queue.set_reached(self.publisher.sequence);
+            }
+        }
     }
 
     /// Keeps the messages of the streams that another node has announced.

@@ -106,10 +106,15 @@ impl Connection {
             handle_control(of_market, &outbox, of_users.as_ref(), &start, text);
         };
         let mut listener = Listener::new(messages_per_second, &outbox, control);
-        let read =
-            |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
-        let options = &Options { pong_timeout, ..of_market.server.gateway.options.clone() };
+        let gateway = &of_market.server.gateway;
+        let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
+            listener.read(codec, liveness, now).map_err(|ended| gateway.delay_close(ended, codec))
+        };
+        let options = &Options { pong_timeout, ..gateway.options.clone() };
         let ended = run_connection(&mut socket, &outbox, options, fairness, read).await;
+        if ended == Some(Close::Moved) {
+            gateway.catch_up_for_move().await;
+        }
         // Unsubscribe, so that nothing more is sent to it.
         drop(subscriptions);
         close_handshake(&mut socket, &outbox, ended).await;

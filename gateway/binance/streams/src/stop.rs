@@ -2,7 +2,7 @@
 
 use gateway_core::StopNotice;
 use gateway_core::json::Json;
-use gateway_core::wire::outbox::Close;
+use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;
 
 use super::event_queue::End;
@@ -16,7 +16,17 @@ impl Streams {
     /// Sends `serverShutdown` on every connection. Their streams go on.
     pub(super) fn announce_stop(&mut self, notice: StopNotice) {
         self.notice = Some(notice);
+        self.report_progress();
         self.connections.values().for_each(|connection| connection.send_notice(notice));
+    }
+
+    /// Sends `serverShutdown` on one WebSocket. Returns `false` if that is not a connection to these streams.
+    pub fn send_notice_to(&self, socket: &Outbox, notice: StopNotice) -> bool {
+        let found = self.connections.values().find(|connection| match &connection.sink {
+            Sink::Socket(outbox) | Sink::CcxtSocket(outbox, _) => std::ptr::eq(&**outbox, socket),
+            Sink::Events(_) | Sink::Buffer(_) => false,
+        });
+        found.inspect(|connection| connection.send_notice(notice)).is_some()
     }
 
     /// Closes every connection, with a notice if it has had none.

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
 use protocol::command::AccountName;
+use protocol::epoch::Epochs;
 use protocol::instrument::AssetName;
 use protocol::{ApiKey, Sequence};
 use status::{
@@ -195,6 +196,8 @@ pub trait Cluster: Send + Sync {
 /// The replication between a primary and its standbys.
 pub trait SiteControl: Send + Sync {
     fn state(&self) -> SiteState;
+
+    fn epochs(&self) -> Epochs;
 
     /// `None` unless this is a standby.
     fn lag(&self) -> Option<Lag>;

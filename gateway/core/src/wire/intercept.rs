@@ -36,6 +36,9 @@ pub trait Interceptor: Debug + Send + Sync {
     /// Reports a control message of a stream connection, whether or not it is engaged.
     fn control(&self, text: &str);
 
+    /// Whether a rule has told the client to move.
+    fn has_announced_stop(&self) -> bool;
+
     /// Whether pings and pongs are suppressed.
     fn is_mute(&self) -> bool;
 

@@ -96,7 +96,12 @@ impl Rule {
     pub fn check_at_start(&self) -> Result<(), String> {
         let cuts_sockets =
             matches!(self.action, Action::Cut { .. }) && self.on.contains(&Target::Connect);
-        if cuts_sockets || matches!(self.action, Action::Silence { .. } | Action::Expire) {
+        if cuts_sockets
+            || matches!(
+                self.action,
+                Action::Silence { .. } | Action::Expire | Action::Shutdown { .. }
+            )
+        {
             return Err("it acts on open sockets, and none is open at the start: add it through the admin API".into());
         }
         match self.lane {

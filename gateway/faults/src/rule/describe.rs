@@ -80,6 +80,9 @@ fn action(action: &Action) -> String {
         Action::Lag(by) => format!("reads the state of {} ago", time(*by)),
         Action::Clock(ms) => clock(*ms),
         Action::Novelty => "unknown fields are added".to_owned(),
+        Action::Shutdown { hold } => {
+            format!("open sockets get serverShutdown, and close after {}", time(*hold))
+        }
         Action::Expire => "the listen keys of open sockets expire".to_owned(),
     }
 }

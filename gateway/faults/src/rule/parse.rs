@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use gateway_core::CLUSTER_NOTICE;
 use gateway_core::error::ApiError;
 use serde_json::Value;
 
@@ -27,9 +28,9 @@ const EVENTS_WITHOUT_SYMBOL: [&str; 5] = [
     "ACCOUNT_UPDATE",
     "listenKeyExpired",
 ];
-const ACTIONS: [&str; 11] = [
+const ACTIONS: [&str; 12] = [
     "fail", "cut", "delay", "drop", "repeat", "swap", "silence", "lag", "clock", "novelty",
-    "expire",
+    "expire", "shutdown",
 ];
 
 impl Rule {
@@ -66,8 +67,9 @@ impl Rule {
             definition,
         };
         fields.finish(name)?;
-        let acts_at_once = matches!(rule.action, Action::Cut { .. } | Action::Expire)
-            && rule.on.contains(&Target::Connect);
+        let acts_at_once =
+            matches!(rule.action, Action::Cut { .. } | Action::Expire | Action::Shutdown { .. })
+                && rule.on.contains(&Target::Connect);
         if acts_at_once && rule.since.is_some() {
             return Err("the rule acts at once on the open sockets: remove `since`".to_owned());
         }
@@ -160,6 +162,7 @@ fn action(name: &str, on: &[Target], api: Api, fields: &mut Fields) -> Result<Ac
             Action::Clock(by.ok_or_else(|| format!("`by` is missing; use {allowed}"))?)
         }
         "expire" => Action::Expire,
+        "shutdown" => Action::Shutdown { hold: hold(fields)?.unwrap_or(CLUSTER_NOTICE) },
         _ => Action::Novelty,
     })
 }
@@ -283,7 +286,9 @@ fn check_action(name: &str, action: &Action, target: &Target) -> Result<(), Stri
             "it is for queries"
         }
         Action::Novelty if is_connect => "it is for requests and events",
-        Action::Expire if !is_connect => "it is for connect, which stands for the open sockets",
+        Action::Expire | Action::Shutdown { .. } if !is_connect => {
+            "it is for connect, which stands for the open sockets"
+        }
         _ => return Ok(()),
     };
     Err(format!("do = \"{name}\" cannot act on {target}: {advice}"))
@@ -317,6 +322,9 @@ fn check_filters(rule: &Rule, target: &Target) -> Result<(), String> {
             "has no futures listen keys on spot: remove `api`"
         }
         Some(Via::Fix) if is_of_futures => "has no futures over FIX: remove `via`",
+        Some(Via::Fix) if matches!(rule.action, Action::Shutdown { .. }) => {
+            "has no serverShutdown in FIX: remove `via`"
+        }
         Some(Via::Rest) if rule.action == Action::Expire => {
             "has no listen keys over REST: remove `via`"
         }

@@ -88,6 +88,10 @@ pub(crate) enum Action {
     Novelty,
     /// Ends the futures listen keys of the open sockets.
     Expire,
+    /// Announces a stop on the open sockets, and closes them after `hold`.
+    Shutdown {
+        hold: Duration,
+    },
 }
 
 impl Action {

@@ -194,6 +194,10 @@ impl Site {
         Some(self.measured_lag().unwrap_or_else(age))
     }
 
+    pub fn epochs(&self) -> Epochs {
+        self.flags().epochs()
+    }
+
     pub fn lag_max(&self) -> Duration {
         self.config.lag_max
     }

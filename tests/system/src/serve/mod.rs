@@ -54,6 +54,7 @@ mod manual;
 mod markets;
 mod metrics;
 mod modes;
+mod moving_clients;
 mod neighbours;
 mod nodes;
 mod operations;

@@ -37,6 +37,8 @@ pub enum Close {
     StandbyBehind,
     /// The exchange stops.
     ShuttingDown,
+    /// The exchange stops, and the client has sent its close frame.
+    Moved,
     /// Its FIX session has ended.
     LoggedOut,
     /// A fault rule closes it with this code.
@@ -47,7 +49,11 @@ impl Close {
     /// The most reads while waiting for the client to close, in case it keeps sending. Closing with unread input
     /// resets the connection, and the last responses may be lost. So at a stop only the time is limited.
     pub const fn reads_max(self) -> usize {
-        if matches!(self, Close::ShuttingDown) { usize::MAX } else { 64 }
+        match self {
+            Close::ShuttingDown => usize::MAX,
+            Close::Moved => 0,
+            _ => 64,
+        }
     }
 
     /// Close code (RFC 6455) and reason.
@@ -74,6 +80,7 @@ impl Close {
                 (1013, "this standby is too far behind: connect to the primary")
             }
             Close::ShuttingDown => (1001, "server shutdown"),
+            Close::Moved => (1000, ""),
             Close::LoggedOut => (1000, "logged out"),
             Close::Injected(code) => (code, ""),
         }

@@ -19,7 +19,7 @@
         chance: { type: [string, number] }
         times: { type: integer, minimum: 1 }
         for: { type: string }
-        do: { enum: [fail, cut, delay, drop, repeat, swap, silence, lag, clock, novelty, expire] }
+        do: { enum: [fail, cut, delay, drop, repeat, swap, silence, lag, clock, novelty, expire, shutdown] }
         as: { enum: [timeout, unknown, internal, bus, busy, gateway, firewall, weight, ban, orders, region, maintenance, forbidden] }
         status: { type: integer, minimum: 200, maximum: 599 }
         code: { type: integer }

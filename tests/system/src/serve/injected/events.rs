@@ -127,3 +127,24 @@ fn silence_and_cuts_reach_open_sockets_and_spare_new_ones_and_operators() {
         socket.ok("ping", &json!({}));
     }
 }
+
+#[test]
+fn a_shutdown_rule_tells_open_sockets_to_move_and_closes_them_without_a_cancel() {
+    let mut venue = Venue::start();
+    let mut old = Socket::open(&venue.server.ws, "/ws-api/v3?cancelOnDisconnect=true");
+    let key = venue.server.key("demo-a", &["TRADE", "USER_DATA"]);
+    old.ok("session.logon", &key.signed(json!({ "recvWindow": 60_000 }), sdk::unix_us() / 1_000));
+    venue.truth.limit(SYMBOL, "BUY", "1", "70").ok();
+    let mut stream = Socket::open(&venue.server.ws, "/stream?streams=ltcusdt@trade");
+    stream.send(r#"{"id":1,"method":"LIST_SUBSCRIPTIONS"}"#);
+    stream.next();
+
+    let rule = venue.rule(json!({ "on": "connect", "do": "shutdown", "hold": "1s" }));
+    assert_eq!(rule["hit"], 2);
+    assert_eq!(old.next()["event"]["e"], "serverShutdown");
+    assert_eq!(stream.next()["stream"], "!serverShutdown");
+    let mut new = venue.subscribed();
+    assert_eq!((old.until_closed().1, stream.until_closed().1), (1001, 1001));
+    venue.other.limit(SYMBOL, "SELL", "1", "70").ok();
+    new.find(|message| message["event"]["x"] == "TRADE");
+}
