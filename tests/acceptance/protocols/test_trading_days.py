@@ -1,11 +1,8 @@
 """A broker's QuickFIX session trades through three days on three nodes, which fail around two of the closes."""
 
 import json
-import shutil
 import subprocess
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 
@@ -13,8 +10,7 @@ import pytest
 from connections import new_id
 from fix_messages import ExecType, MDEntryType, OrdType, Side, TimeInForce
 from quickfix_client import Client
-from support.commands import run
-from support.exchange import reserved_port, serve
+from support.cluster import leader_of, three_nodes, together
 from support.rest import Admin, Rest
 from support.wait import away_from_midnight, until
 
@@ -43,37 +39,11 @@ key = [{ key = "others", kind = "hmac", generate_secret = true }]
 """
 
 
-def together(function, items):
-    with ThreadPoolExecutor(len(items)) as pool:
-        return list(pool.map(function, items))
-
-
 @pytest.fixture
 def nodes(binary, tmp_path):
     away_from_midnight(SECONDS_MAX)
-    with ExitStack() as stack:
-        addresses = [f"127.0.0.1:{stack.enter_context(reserved_port())}" for _ in range(6)]
-        file = tmp_path / "stocks.toml"
-        file.write_text(f"cluster.nodes = {json.dumps(addresses[:3])}{CONFIGURATION}")
-        run(binary, "cluster", "begin", "--config", file, "--set", "cluster.node=1", "--data", tmp_path / "1")
-        for number in "23":
-            (tmp_path / number).mkdir(0o700)
-            shutil.copy2(tmp_path / "1/secret.key", tmp_path / number)
-
-        def start(number):
-            settings = ["--set", f"cluster.node={number}", "--set", f"fix.order_entry={addresses[2 + number]}"]
-            return stack.enter_context(serve(binary, tmp_path / str(number), "--config", file, *settings))
-
-        yield together(start, [1, 2, 3])
-
-
-def leader_of(nodes):
-    def leaders():
-        running = [node for node in nodes if node.process.poll() is None]
-        ready = [node for node in running if Rest(node.env["BASE_HTTP"]).request("GET", "/readyz").status == 200]
-        return [node for node in ready if Admin.of_demo(node.env).call("GET", "cluster")["role"] == "leader"]
-
-    return until(leaders, "a leader")[0]
+    with three_nodes(binary, tmp_path, CONFIGURATION) as nodes:
+        yield nodes
 
 
 class Market:
@@ -87,7 +57,7 @@ class Market:
         return leader_of(self.nodes).env
 
     def admin(self, method, path, **body):
-        return Admin.of_demo(self.env).call(method, path, body or None)
+        return Admin.of_demo(self.env).call(method, path, None if method in ("GET", "DELETE") else body)
 
     def phase(self, name):
         self.admin("PUT", "instruments/ACME/phase", phase=name)
@@ -146,7 +116,9 @@ class Market:
             assert (row["orders"], row["fills"]) == (counts[ExecType.NEW], counts[ExecType.TRADE])
             for side, total in totals.items():
                 assert all(Decimal(row[side][name]) == total[name] for name in ["quantity", "quoteQuantity"])
-            assert sum(Decimal(row[side][name]) for side in totals for name in ["commission", "commissionQuote"]) == fees
+            assert (
+                sum(Decimal(row[side][name]) for side in totals for name in ["commission", "commissionQuote"]) == fees
+            )
         rest = Rest.of_demo(self.env, "A")
         balances = rest.call("GET", "/api/v3/account")["balances"]
         assert {row["asset"]: Decimal(row["free"]) + Decimal(row["locked"]) for row in balances} == self.balances
@@ -228,7 +200,10 @@ def check_official_prices(env):
         types = [{"MDEntryType": MDEntryType.OPEN}, {"MDEntryType": MDEntryType.CLOSE}]
         request = dict(MDReqID="p", SubscriptionRequestType=0, MarketDepth=0, NoMDEntryTypes=types)
         reader.send("MarketDataRequest", NoRelatedSym=[{"Symbol": "ACME"}], **request)
-        assert [Decimal(price) for price in reader.take("MarketDataSnapshot").all("MDEntryPx")] == [Decimal("22.33"), 22]
+        assert [Decimal(price) for price in reader.take("MarketDataSnapshot").all("MDEntryPx")] == [
+            Decimal("22.33"),
+            22,
+        ]
 
 
 def test_the_brokers_record_equals_each_days_report(binary, nodes):

@@ -6,7 +6,9 @@ import pytest
 from support.commands import run
 from support.skips import skip
 
-collect_ignore = ["test_web_ui.py" if os.environ.get("OUTCRY_SCREENSHOT") else "test_screenshot.py"]
+collect_ignore = (
+    ["test_web_ui.py", "test_event_source.py"] if os.environ.get("OUTCRY_SCREENSHOT") else ["test_screenshot.py"]
+)
 
 
 @pytest.fixture
