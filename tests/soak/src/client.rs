@@ -38,7 +38,7 @@ pub(crate) enum Health {
 pub(crate) struct Client(Arc<Shared>);
 
 pub(crate) struct Shared {
-    addresses: Vec<SocketAddr>,
+    pub(crate) addresses: Vec<SocketAddr>,
     /// Empty if the version under test has neither FIX nor futures.
     pub(crate) fix_addresses: Vec<SocketAddr>,
     pub(crate) record: Record,

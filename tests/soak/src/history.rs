@@ -59,7 +59,7 @@ pub(crate) struct Stream {
 pub(crate) struct Disconnect {
     pub(crate) node: usize,
     pub(crate) at: Ms,
-    /// The id of the account's open order.
+    /// The id of an order that the account has placed later, on another node.
     pub(crate) order: u64,
 }
 

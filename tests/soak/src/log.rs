@@ -57,7 +57,9 @@ impl Log {
                 let is_restored = command.contains(" without_terms");
                 self.orders.insert(id, Accepted { position, account, name, is_restored });
             }
-            (["canceled", ..], Some(id)) if command.contains(" disconnect") => {
+            (["canceled", ..], Some(id))
+                if command.contains(" disconnect") || command.contains(" orders=") =>
+            {
                 self.disconnect_cancels.insert(id, position);
             }
             (["expired", ..], _) if command.starts_with("mass cancel all") => {

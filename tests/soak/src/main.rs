@@ -17,7 +17,9 @@ mod checks;
 mod client;
 mod cluster;
 mod configuration;
+mod event_source;
 mod fix_trader;
+mod hanging_node;
 mod history;
 mod log;
 mod memory;
@@ -67,6 +69,9 @@ enum Test {
         /// Run only the second part, in which two sites take over from each other
         #[arg(long)]
         only_sites: bool,
+        /// Repeat one scenario of the first part, such as "hanging node"
+        #[arg(long, value_name = "SCENARIO", conflicts_with = "only_sites")]
+        only: Option<String>,
         /// The binary of `outcry` to test
         #[arg(long, value_name = "BINARY")]
         program: PathBuf,
@@ -124,12 +129,17 @@ fn run(test: Test) -> Result<bool> {
     }
     let seed_or_fresh = |seed: Option<u64>| seed.unwrap_or(unix_ms().unsigned_abs());
     match test {
-        Test::Cluster { seed, minutes, only_sites, program } => {
+        Test::Cluster { seed, minutes, only_sites, only, program } => {
             let (seed, program) = (seed_or_fresh(seed), binary(&program, "--program")?);
             let setup = Setup { seed, program, has_faults: true, interrupted };
             let length = Duration::from_secs(u64::from(minutes) * 60);
             if only_sites {
                 return sites::run(&setup, length);
+            }
+            if let Some(name) = only {
+                return run_test(&setup, Load::FAULTS, &[Check::Durable], |cluster, _| {
+                    scenarios::repeat(cluster, &name, length)
+                });
             }
             let is_passed =
                 run_test(&setup, Load::FAULTS, &Check::of_faults(), |cluster, standby| {

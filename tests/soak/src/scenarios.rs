@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::checks::{ISOLATION_NOTICED_MS, LATE_MS};
 use crate::client::{NODES, NOT_FOUND, NewOrder};
 use crate::cluster::{Background, Cluster, Fault, TIMEOUT_MS};
+use crate::event_source::EventSource;
 use crate::history::{Disconnect, Order, Outcome, Span};
 use crate::probes::{
     self, Decision, SEGMENT_ORDERS, check_and_renew_report, last_sequence, place_many,
@@ -22,11 +23,12 @@ use crate::record::{Ms, seconds};
 use crate::standby::Standby;
 use crate::verdicts::Check;
 use crate::workload::SUBSCRIBE;
-use crate::{branch_actions, node_actions};
+use crate::{branch_actions, hanging_node, node_actions};
 
 type Scenario = fn(&mut Cluster) -> Result<()>;
 
-const SCENARIOS: [(&str, Scenario); 19] = [
+const SCENARIOS: [(&str, Scenario); 20] = [
+    ("hanging node", hanging_node::run),
     ("long partition", long_partition),
     ("paused successor", paused_successor),
     ("long absence", long_absence),
@@ -76,12 +78,26 @@ pub(crate) fn run(cluster: &mut Cluster, standby: &mut Standby, length: Duration
     Ok(())
 }
 
+/// Repeats one scenario for `length`.
+pub(crate) fn repeat(cluster: &mut Cluster, name: &str, length: Duration) -> Result<()> {
+    let names = SCENARIOS.map(|(known, _)| known).join(", ");
+    let found = SCENARIOS.iter().find(|(known, _)| *known == name);
+    let (_, scenario) = found.with_context(|| format!("--only takes one of these: {names}"))?;
+    let end = cluster.client.now() + length.as_millis() as Ms;
+    while cluster.client.now() < end {
+        println!("{:>9}  {name}", seconds(cluster.client.now()));
+        scenario(cluster)?;
+        cluster.recover()?;
+    }
+    Ok(())
+}
+
 /// A node is cut off for longer than any command may wait. It holds orders, admin commands, a revert
 /// and a cancel on disconnect, and has user streams.
 fn long_partition(cluster: &mut Cluster) -> Result<()> {
     let [node, others @ ..] = cluster.shuffled(NODES);
     let session = probes::open_session(cluster, node, "stranded")?;
-    let order = probes::place_resting(cluster, node, "stranded")?;
+    probes::place_resting(cluster, node, "stranded")?;
     // A late revert shows by the orders that it cancels.
     probes::place_resting(cluster, node, "marker")?;
     let checkpoint = add_checkpoint(cluster, node)?;
@@ -93,7 +109,7 @@ fn long_partition(cluster: &mut Cluster) -> Result<()> {
     cluster.inject(node, Fault::Isolated)?;
     let (client, from) = (cluster.client.clone(), cluster.client.now());
     drop(session);
-    client.history().disconnects.push(Disconnect { node, at: client.now(), order });
+    let closed = client.now();
     client.history().reverts.push((node, client.now()));
     let revert = thread::spawn({
         let (client, path) = (client.clone(), format!("{checkpoint}/revert"));
@@ -106,6 +122,8 @@ fn long_partition(cluster: &mut Cluster) -> Result<()> {
     cluster.wait_till(from + LATE_MS + 1_500)?;
     // This order precedes in the log whatever the node still holds, and so proves it late.
     expect_trading(cluster, &others)?;
+    let order = probes::place_resting(cluster, others[0], "stranded")?;
+    client.history().disconnects.push(Disconnect { node, at: closed, order });
     client.history().isolations.push(Span { node, from, to: client.now() });
     if let Ok(response) = revert.join() {
         let claims_success = response.is_ok() && !lists_what_is_left(&response.body);
@@ -124,6 +142,7 @@ fn probe_isolated(cluster: &Cluster, node: usize) {
     client.expect(Check::IsolatedNotReady, statuses == [200, 503], || {
         format!("/healthz and /readyz of isolated node {node} answer {statuses:?}")
     });
+    EventSource::default().connect(client, node);
     if let Ok(mut socket) = client.connect(node) {
         let call = socket.call(SUBSCRIBE, "probe", json!({})).call;
         client.history().subscriptions.push(call);

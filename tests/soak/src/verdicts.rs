@@ -17,6 +17,9 @@ pub(crate) enum Check {
     AdminInTime,
     DisconnectInTime,
     DisconnectCancels,
+    MovedKeepsOrders,
+    MovedKeepsSession,
+    MovedStreamResumes,
     RevertInTime,
     RevertCompletes,
     NotFoundTrue,
@@ -76,7 +79,7 @@ enum Test {
 }
 
 /// Each check with the test that must exercise it.
-const CHECKS: [(Check, Test, &str); 57] = [
+const CHECKS: [(Check, Test, &str); 60] = [
     (Check::Durable, Test::Both, "an acknowledged command is in the log"),
     (Check::Once, Test::Both, "no command is executed twice"),
     (Check::RejectedStaysOut, Test::Both, "a rejected command is not executed"),
@@ -84,8 +87,11 @@ const CHECKS: [(Check, Test, &str); 57] = [
     (Check::DeletedKey, Test::Faults, "a deleted key trades on no node"),
     (Check::OrderInTime, Test::Both, "no order is executed late"),
     (Check::AdminInTime, Test::Both, "no admin command is executed late"),
-    (Check::DisconnectInTime, Test::Faults, "no cancel on disconnect is executed late"),
+    (Check::DisconnectInTime, Test::Faults, "a late cancel on disconnect spares newer orders"),
     (Check::DisconnectCancels, Test::Both, "a disconnect cancels the open orders"),
+    (Check::MovedKeepsOrders, Test::Faults, "a node that wakes cancels only the old orders"),
+    (Check::MovedKeepsSession, Test::Faults, "an unread Logon leaves the live session alone"),
+    (Check::MovedStreamResumes, Test::Faults, "an EventSource resumes, or is told of the gap"),
     (Check::RevertInTime, Test::Faults, "no revert begins late"),
     (Check::RevertCompletes, Test::Faults, "a revert completes or says what is left"),
     (Check::NotFoundTrue, Test::Both, "an acknowledged order is found"),

@@ -69,7 +69,7 @@ usage: cargo xtask <what>
   soak [--percent N | --commands N]
                                all long random runs with a fresh seed, for N % of their usual length, or
                                with N commands of the engine against its model (100000000)
-  soak cluster [--seed N] [--minutes M] [--only-sites] [--program BINARY]
+  soak cluster [--seed N] [--minutes M] [--only-sites | --only NAME] [--program BINARY]
                                three real nodes under overlapping faults; checks every response against
                                the logs
   soak certify [--runs N]      `outcry certify`: the careful bot passes every scenario N times (3), and each
