@@ -77,6 +77,10 @@ impl ClusterCancels {
             Event::CommandBegan(_) => {
                 self.late.command_arrived(command.stamp, now);
                 self.is_sent_again = false;
+                if self.late.is_recovering(now) {
+                    // The time of each close is unknown, also if catching up takes longer than the recovery.
+                    self.disconnects.iter_mut().for_each(|disconnect| disconnect.closed = Stamp(0));
+                }
             }
             Event::CommandRefused(rejected) => {
                 self.is_sent_again = rejected.reason == RejectReason::NumberGap;
