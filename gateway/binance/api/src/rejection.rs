@@ -248,7 +248,7 @@ const fn kind_not_allowed(kind: OrderKind) -> &'static str {
 #[cold]
 pub fn no_trading_days() -> ApiError {
     ApiError::new(-1115, "Invalid timeInForce.")
-        .with_advice("DAY, GTD, OPG and CLS need a symbol whose calendar has trading_days = true")
+        .with_advice("use one of GTC, IOC, FOK. DAY, GTD, OPG and CLS need a symbol whose calendar has trading_days = true")
 }
 
 #[cfg(test)]

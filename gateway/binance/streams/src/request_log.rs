@@ -57,7 +57,7 @@ pub(super) fn with_advice<'a>(
 ) -> Rejection<'a> {
     let message = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
     let mut advice =
-        r#"send one like {"id":1,"method":"SUBSCRIBE","params":["<symbol>@aggTrade"]}"#.to_owned();
+        r#"send one like {"id":1,"method":"SUBSCRIBE","params":["!miniTicker@arr"]}"#.to_owned();
     if let Some(method) = message["method"].as_str().and_then(Method::of_label) {
         let is_futures = connected.server.market.lock().publisher.dialect.is_futures;
         let path = if is_futures { "/ws-fapi/v1" } else { "/ws-api/v3" };
