@@ -1,6 +1,7 @@
 """Generated stocks keep their calendar, their price limits and their halts."""
 
 import math
+import re
 import statistics
 from datetime import datetime, time
 from decimal import Decimal
@@ -68,7 +69,7 @@ def test_a_weekend_passes_and_the_same_seed_gives_the_same_log(binary, tmp_path)
         data = tmp_path / str(run_number)
         with demo(binary, data, *SIMULATED, "--from=2025-01-03T20:30", f"--seed={seed}") as exchange:
             trade_over_a_weekend(Market(exchange))
-        hashes.append(run(binary, "replay", data, "--quiet").splitlines()[-1])
+        hashes.append(re.search(r"events (\w+)", run(binary, "replay", data, "--quiet"))[1])
     assert hashes[0] == hashes[1] != hashes[2]
 
 
