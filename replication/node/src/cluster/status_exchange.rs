@@ -25,6 +25,8 @@ const PING_LENGTH: usize = 58;
 const ECHO: u8 = 132;
 pub(super) const RECOVER: u8 = 133;
 const PERIOD: Duration = Duration::from_millis(200);
+/// The announcement of a node that is stopping begins with this line. Gateways skip lines that they do not know.
+const STOPPING: &[u8] = b"stopping\n";
 /// The minimum of this many round trips is used, so that a pause of either process does not count.
 const ROUND_TRIPS: usize = 4;
 const DISK_FULL: u8 = 1;
@@ -89,10 +91,8 @@ impl StatusExchange {
             | (u8::from(own.has_leader) * HAS_LEADER)
             | (u8::from(own.has_history_database) * HAS_HISTORY_DATABASE)
             | (own.missing_sources.map_or(0, |count| count + 1) << MISSING_SOURCES_SHIFT);
-        Some(
-            [&[PING][..], &words.map(u64::to_le_bytes).concat(), &[bits, own.is_stopping.into()]]
-                .concat(),
-        )
+        let stopping = if own.is_stopping { STOPPING } else { b"" };
+        Some([&[PING][..], &words.map(u64::to_le_bytes).concat(), &[bits], stopping].concat())
     }
 
     pub(super) fn is_status_message(message: &[u8]) -> bool {
@@ -127,8 +127,7 @@ impl StatusExchange {
             is_disk_full: bits & DISK_FULL != 0,
             is_disk_hung: bits & DISK_HUNG != 0,
             is_data_missing: bits & DATA_MISSING != 0,
-            // Nodes before the release 0.9 do not send it.
-            is_stopping: rest.get(1) == Some(&1),
+            is_stopping: rest[1..].starts_with(STOPPING),
             has_leader: bits & HAS_LEADER != 0,
             has_history_database: bits & HAS_HISTORY_DATABASE != 0,
             missing_sources: (bits >> MISSING_SOURCES_SHIFT).checked_sub(1),
@@ -172,7 +171,8 @@ mod tests {
         for (took, expected) in [(1, 1), (900, 1), (300, 1), (300, 1), (300, 300)] {
             let ping = here.ping(now, || status).unwrap();
             assert_eq!(here.ping(now, || status), None);
-            for end in 0..ping.len() - 1 {
+            assert_eq!(StatusExchange::announcement(&ping), Some("stopping\n"));
+            for end in 0..ping.len() - STOPPING.len() {
                 assert_eq!(there.handle_message(NodeId(1), &ping[..end], now), None);
             }
             let echo = there
