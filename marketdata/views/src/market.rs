@@ -233,6 +233,10 @@ impl Market {
                     let before = instrument.auction.unwrap_or(Auction::begun(stamp));
                     instrument.auction = Some(before.uncrossed(uncrossed, stamp));
                     instrument.reference.uncrossed(uncrossed.price, stamp);
+                    // A break or a halt can lie between an auction and the close that ends it.
+                    if !uncrossed.quantity.is_zero() {
+                        instrument.candles.stops.interrupt(stamp);
+                    }
                 }
             }
             Event::ContractDefined(defined) => self.define_contract(defined, stamp),

@@ -38,6 +38,14 @@ impl Stops {
         }
     }
 
+    /// Divides the current stop at a trade, so that its period has a candle.
+    pub(crate) fn interrupt(&mut self, stamp: Stamp) {
+        if self.since().is_some_and(|since| since < stamp) {
+            self.enter(InstrumentStatus::Trading, stamp);
+            self.enter(InstrumentStatus::Halt, stamp);
+        }
+    }
+
     /// Appends a stop. Returns false and changes nothing unless it follows the others.
     pub(crate) fn push(&mut self, stop: Stop) -> bool {
         let follows = self.0.back().is_none_or(|last| last.until <= stop.from);
