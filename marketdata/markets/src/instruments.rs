@@ -78,13 +78,16 @@ pub fn define(
             ("binance", other) | (other, "spot") => format!("_{other}"),
             _ => format!("_{venue}_{market}"),
         };
+        // The name of a venue can be any text of a table's cell.
+        let suffix = suffix
+            .to_uppercase()
+            .replace(|letter: char| !letter.is_alphanumeric() && letter != '.', "_");
         let mut listing = listing.clone();
         if !is_live && listing.exchange_info.is_none() && listing.notional_min.is_zero() {
             listing.notional_min = usual_order_value_min(&listing.quote);
         }
-        let defined =
-            define_one(&listing, &suffix.to_uppercase().replace('-', "_"), is_contract)
-                .with_context(|| format!("{symbol} of {venue} cannot be an instrument here"))?;
+        let defined = define_one(&listing, &suffix, is_contract)
+            .with_context(|| format!("{symbol} of {venue} cannot be an instrument here"))?;
         ensure!(
             symbols.insert(defined.definition.symbol),
             "{symbol} of {venue} and another one would both be {}: leave one out",

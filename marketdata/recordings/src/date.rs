@@ -100,6 +100,14 @@ pub(crate) fn parse(text: &[u8], order: DateOrder) -> Option<WrittenTime> {
         .or_else(|| grouped_unix_time(text))
 }
 
+/// A date and a time of day in two cells. The date may be written as its midnight.
+pub(crate) fn parse_apart(date: &[u8], clock: &[u8], order: DateOrder) -> Option<WrittenTime> {
+    parse(&[date, b" ", clock].concat(), order).or_else(|| {
+        let midnight = parse(date, order)?.as_utc();
+        on_day(midnight, Scanner(clock)).filter(|_| midnight.is_multiple_of(DAY_S * SECOND_NS))
+    })
+}
+
 /// A Unix time as a spreadsheet shows it: `1,709,251,200`.
 fn grouped_unix_time(text: &[u8]) -> Option<WrittenTime> {
     let groups: Vec<&[u8]> = text
@@ -152,6 +160,11 @@ fn billionths(fraction: &[u8]) -> u64 {
 fn dated(text: &[u8], order: DateOrder) -> Option<WrittenTime> {
     let mut scanner = Scanner(text);
     let day = days(scanner.date(order)?)?.checked_mul(DAY_S * SECOND_NS)?;
+    on_day(day, scanner)
+}
+
+/// Reads what follows a date.
+fn on_day(day: u64, mut scanner: Scanner<'_>) -> Option<WrittenTime> {
     while scanner.skip(b" T,_") {}
     if scanner.0.is_empty() {
         return Some(WrittenTime::Day(day));

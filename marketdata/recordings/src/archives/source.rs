@@ -221,11 +221,13 @@ impl Source {
         findings.notes.extend(
             notes.0.iter().map(|&(number, what)| self.at(number, &anyhow!(what)).to_string()),
         );
-        if let Some(objection) = self.format.objection() {
-            findings.caveats.push(format!(
-                "{input} is played as {format}, as --table states, but {objection}."
-            ));
+        for note in self.format.notes(&self.names) {
+            // The files of a folder are mostly alike.
+            if !findings.notes.iter().any(|known| known.ends_with(&note)) {
+                findings.notes.push(format!("{input}: {note}"));
+            }
         }
+        findings.caveats.extend(self.format.warnings(input));
         Ok(())
     }
 

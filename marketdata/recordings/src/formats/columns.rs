@@ -66,6 +66,7 @@ pub(super) struct Columns {
     pub(super) symbol: Option<String>,
     /// The venue in the first rows of candles, which may go on at another venue.
     pub(super) venue: Option<String>,
+    pub(super) is_venue_stated: bool,
     pub(super) levels: Levels,
     /// The value of the side that means a bid or a buying taker, if the usual words do not apply.
     pub(super) buy: Option<Vec<u8>>,
@@ -79,7 +80,10 @@ pub(super) struct Columns {
     pub(super) labels: Vec<usize>,
     /// What neither the names nor the user have said.
     pub(super) guesses: Vec<String>,
-    /// The evidence against a reading that the user has stated.
+    /// What a run says about the reading at its start, and in its report.
+    pub(super) notes: Vec<String>,
+    pub(super) warnings: Vec<String>,
+    /// The evidence against the reading.
     pub(super) objection: Option<String>,
     positions: [Option<usize>; Column::COUNT],
 }
@@ -93,6 +97,7 @@ impl Columns {
             has_header: header.is_in_file,
             symbol: None,
             venue: None,
+            is_venue_stated: header.is_stated(Column::Venue),
             levels: Levels::new(),
             buy: None,
             names: header.written.clone(),
@@ -100,6 +105,8 @@ impl Columns {
             dismissed: Vec::new(),
             labels: Vec::new(),
             guesses: Vec::new(),
+            notes: Vec::new(),
+            warnings: Vec::new(),
             objection: None,
             positions: [None; Column::COUNT],
         };
@@ -125,6 +132,11 @@ impl Columns {
 
     pub(super) fn set(&mut self, column: Column, position: Option<usize>) {
         self.positions[column as usize] = position;
+    }
+
+    pub(super) fn join_venues(&mut self) {
+        self.dismissed.extend(self.position(Column::Venue));
+        self.set(Column::Venue, None);
     }
 
     /// The positions of all columns that have a role.
@@ -232,7 +244,12 @@ impl Columns {
 
     /// Of several columns with a time, one that needs no time zone is preferred.
     fn find_time(&mut self, header: &Header, row: &[&[u8]]) {
-        let time_at = |position: usize| time_in(row.get(position)?);
+        let written_at = |position: usize| time_in(row.get(position)?);
+        let mut named_times = header.find_all(Column::Time).map(written_at);
+        let has_date = named_times.any(|time| matches!(time, Some(WrittenTime::Day(_))));
+        // Beside a date, 143000000 is half past two, and no Unix time of 1974.
+        let time_at =
+            |position| written_at(position).filter(|_| !has_date || !is_time_of_day(row[position]));
         let best = |column| {
             let ranked = header.find_all(column).filter_map(|position| match time_at(position)? {
                 WrittenTime::Utc(_) => Some((0, position)),
@@ -311,6 +328,6 @@ fn index_columns(header: &Header, width: usize) -> impl Iterator<Item = usize> {
     (0..width).filter(move |at| header.written.get(*at).is_none_or(is_index)).chain([0, 1])
 }
 
-fn is_time_of_day(cell: &[u8]) -> bool {
+pub(super) fn is_time_of_day(cell: &[u8]) -> bool {
     !cell.is_empty() && time_in(&[b"2000-01-01 ", cell].concat()).is_some()
 }

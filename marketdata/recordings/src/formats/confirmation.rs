@@ -11,7 +11,7 @@ use super::records::shown;
 use super::sample::Sample;
 use super::sides::{code, is_side};
 use super::vocabulary::{is_one_of, means};
-use super::volumes;
+use super::{time_of_day, volumes};
 
 /// The maximum number of columns that are tried as the side, or as the symbol.
 const TRIED_MAX: usize = 8;
@@ -24,9 +24,10 @@ pub(super) fn choose(
 ) -> Result<Columns, String> {
     let checked = proposed.into_iter().map(|mut reading| {
         find_market(&mut reading, sample, has_symbol);
-        check(reading, sample)
+        time_of_day::complete(&mut reading, sample)?;
+        Ok(check(reading, sample))
     });
-    let mut readings = Vec::from_iter(checked);
+    let mut readings = checked.collect::<Result<Vec<_>, String>>()?;
     // A table that was meant as a market must not become one of funding rates.
     if readings.len() > 1 {
         readings.retain(|reading| {
@@ -35,9 +36,18 @@ pub(super) fn choose(
     }
     let confirmed = Vec::from_iter(readings.iter().filter(|reading| reading.objection.is_none()));
     let stated = readings.iter().find(|reading| reading.statement.is_some());
-    let Some(mut chosen) = confirmed.first().copied().or(stated).cloned() else {
+    let doubted = || readings.iter().find(|reading| evidence::is_only_doubt(reading, sample));
+    let Some(mut chosen) = confirmed.first().copied().or(stated).or_else(doubted).cloned() else {
         return Err(rejection(&readings, sample));
     };
+    if let Some(cause) =
+        evidence::unknown_sides(&chosen, sample).filter(|_| chosen.layout == Layout::Trades)
+    {
+        return Err(format!(
+            "{cause}. Check and state the value of a buy with `buy=`: {}",
+            flag(&with_likely_buy(&chosen, sample))
+        ));
+    }
     for other in readings.iter().filter(|other| other.layout.kind() != chosen.layout.kind()) {
         let kind = other.layout.kind();
         let has_same_prices = price_position(other) == price_position(&chosen);
@@ -61,11 +71,27 @@ pub(super) fn choose(
     if !chosen.has_header && chosen.statement.is_none() {
         chosen.guesses.push("the order of the columns, because there is no header".to_owned());
     }
-    if chosen.layout == Layout::Candles && chosen.statement.is_none() {
-        volumes::find_pair(&mut chosen, sample);
-    }
+    volumes::check(&mut chosen, sample);
     chosen.labels = labels(&chosen, sample);
     Ok(chosen)
+}
+
+/// Corrects a reading that was suggested for the first row alone. `None` unless the other rows confirm one.
+pub(super) fn corrected(suggested: &Columns, sample: &Sample) -> Option<Columns> {
+    let mut layouts = vec![suggested.layout];
+    if matches!(suggested.layout, Layout::Trades | Layout::Levels) {
+        layouts = vec![Layout::Trades, Layout::Levels];
+    }
+    layouts.into_iter().find_map(|layout| {
+        let mut tried = suggested.clone();
+        tried.layout = layout;
+        time_of_day::complete(&mut tried, sample).ok()?;
+        tried = check(tried, sample);
+        if tried.objection.is_some() {
+            tried = with_likely_buy(&tried, sample);
+        }
+        evidence::against(&tried, sample).is_none().then_some(tried)
+    })
 }
 
 fn price_position(reading: &Columns) -> Option<usize> {
@@ -149,6 +175,17 @@ fn find_market(reading: &mut Columns, sample: &Sample, has_symbol: bool) {
         } else if means(&name, Column::Venue) && !reading.has(Column::Venue) {
             find_venue_of_candles(reading, sample, position);
         }
+    }
+    if let Some(venue) = reading.position(Column::Venue)
+        && !reading.is_venue_stated
+        && divisions::is_consolidated_tape(reading, sample, venue)
+    {
+        let name = reading.reference(venue);
+        let apart = flag(reading);
+        reading.notes.push(format!(
+            "the codes in `{name}` are played as one market: {apart} keeps them apart"
+        ));
+        reading.join_venues();
     }
     // Each market has ids of its own, so they do not order the rows of several.
     let mut names = Column::MARKET.into_iter().filter_map(|column| reading.position(column));

@@ -1,6 +1,6 @@
 //! The kinds of files that hold a table, and their detection.
 
-use std::io::Cursor;
+use std::io::{Cursor, Read};
 
 use anyhow::Result;
 use csv::ByteRecord;
@@ -14,8 +14,8 @@ use super::json;
 use super::json::JsonRecords;
 use super::layout::Layout;
 use super::parquet_file::{self, ParquetRecords};
-use super::proposal::{Detection, Proposal, Statements, advice, propose};
-use super::records::{Records, bare};
+use super::proposal::{Advice, Detection, Proposal, Statements, advice, propose};
+use super::records::{RECORD_BYTES_MAX, Records, TOO_LONG, bare};
 use crate::input::{HEAD_BYTES, Input};
 
 const BY_COLUMNS: &str = "JSON that is stored by columns: save it with orient=\"records\"";
@@ -57,15 +57,32 @@ impl Container {
                 "version 1 of Feather: save it with a newer pyarrow".into(),
             ));
         }
-        if let Some(found) = Container::detect_json(input, head, statements)? {
-            return Ok(found);
+        let of_json = match Container::detect_json(input, head, statements) {
+            Ok(Some(found)) => return Ok(found),
+            Ok(None) => None,
+            Err(error) => Some(Advice { cause: format!("row 1: {error:#}"), ..Advice::default() }),
+        };
+        let mut head = head.to_vec();
+        if head.len() as u64 == HEAD_BYTES && of_json.is_none() && !delimited::has_first_row(&head)
+        {
+            head.clear();
+            // The reader hits damage again, and reports it with its position.
+            let _ = input.stream()?.take(2 * RECORD_BYTES_MAX).read_to_end(&mut head);
         }
-        let is_cut = head.len() as u64 == HEAD_BYTES && !head.iter().any(|it| b"\r\n".contains(it));
-        Ok(match delimited::detect(head, statements) {
-            Detection::Unknown(advice) => Detection::Unknown(advice),
-            _ if is_cut => Detection::Rejected(format!(
+        let mut lines = head.split(|byte| b"\r\n".contains(byte)).filter(|line| !line.is_empty());
+        let mut is_longer = |limit| lines.next().is_some_and(|line| line.len() as u64 >= limit);
+        let is_header_cut = is_longer(HEAD_BYTES);
+        let is_row_cut = is_longer(RECORD_BYTES_MAX);
+        if is_header_cut {
+            head.truncate(HEAD_BYTES as usize);
+        }
+        Ok(match delimited::detect(&head, statements) {
+            Detection::Unknown(advice) => Detection::Unknown(of_json.or(advice)),
+            Detection::Rejected(_) if of_json.is_some() => Detection::Unknown(of_json),
+            _ if is_header_cut => Detection::Rejected(format!(
                 "line 1 is longer than {HEAD_BYTES} bytes: save only the columns that are needed"
             )),
+            _ if is_row_cut => Detection::Rejected(format!("the first row is {TOO_LONG}")),
             Detection::Tables(dialect, tables) => {
                 Detection::Tables(Container::Csv(dialect), tables)
             }
@@ -87,7 +104,7 @@ impl Container {
             return Ok(inner);
         }
         // One deep book can be longer than the head.
-        let Some((keys, rows)) = JsonRecords::first(input.stream()?) else { return Ok(None) };
+        let (keys, rows) = JsonRecords::first(input.stream()?)?;
         let has_lists = |row: &ByteRecord| row.iter().all(|cell| matches!(cell, [b'{' | b'[', ..]));
         let mut all =
             rows.iter().map(|row| match Container::Json(0).with_names(&keys, row, statements) {
@@ -104,8 +121,9 @@ impl Container {
         offset: usize,
         statements: &Statements,
     ) -> Option<Detection<Container>> {
-        let (keys, rows) = JsonRecords::first(Box::new(Cursor::new(head[offset..].to_vec())))?;
-        let found = Container::Json(offset).with_names(&keys, &rows[0], statements);
+        let (keys, rows) =
+            JsonRecords::first(Box::new(Cursor::new(head[offset..].to_vec()))).ok()?;
+        let found = Container::Json(offset).with_names(&keys, rows.first()?, statements);
         let Detection::Tables(_, tables) = &found else { return None };
         let is_meant =
             |reading: &Columns| reading.layout == Layout::Candles || reading.statement.is_some();

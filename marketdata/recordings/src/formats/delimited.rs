@@ -12,7 +12,7 @@ use super::headerless::assumed_header;
 use super::layout::{Column, Layout, Publisher};
 use super::number::is_number;
 use super::proposal::{Detection, Proposal, Statements, advice, propose};
-use super::records::{RECORD_BYTES_MAX, Records, bare, time_in};
+use super::records::{RECORD_BYTES_MAX, Records, TOO_LONG, bare, time_in};
 use crate::date::WrittenTime;
 
 /// The maximum number of lines before the header or the first row.
@@ -37,6 +37,11 @@ struct Head<'a> {
     separator: u8,
     line_end: u8,
     statements: &'a Statements<'a>,
+}
+
+/// Whether these bytes have the whole first row, even after the most title lines.
+pub(super) fn has_first_row(head: &[u8]) -> bool {
+    head.iter().filter(|byte| b"\r\n".contains(byte)).nth(4 * TITLE_LINES_MAX).is_some()
 }
 
 /// Detects the table that a file begins with.
@@ -229,10 +234,7 @@ impl CsvRecords {
         *line = self.lines_read() + 1;
         self.reader.get_mut().set_limit(RECORD_BYTES_MAX);
         let is_there = self.reader.read_byte_record(record).map_err(|it| anyhow!("{it}"))?;
-        ensure!(
-            self.reader.get_ref().limit() > 0,
-            "longer than {RECORD_BYTES_MAX} bytes: download the file again"
-        );
+        ensure!(self.reader.get_ref().limit() > 0, TOO_LONG);
         // An unclosed quote spans many lines; report the first of them.
         if is_there && !record.as_slice().contains(&self.dialect.line_end) {
             *line = self.lines_read();

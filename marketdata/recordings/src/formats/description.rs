@@ -11,6 +11,11 @@ const IGNORED_SHOWN_MAX: usize = 40;
 
 /// The flag that states this reading. A column that was not found has a placeholder in capitals.
 pub(super) fn flag(columns: &Columns) -> String {
+    format!("--table '{}'", statement(columns).replace('\'', r"'\''"))
+}
+
+/// The value of that flag.
+pub(super) fn statement(columns: &Columns) -> String {
     let layout = columns.layout;
     let can_be_stated = |column: Column| match column {
         Column::Id => false,
@@ -36,7 +41,7 @@ pub(super) fn flag(columns: &Columns) -> String {
     }
     items.extend(columns.buy.iter().map(|value| format!("buy={}", shown(value))));
     items.extend(columns.dismissed.iter().map(|at| format!("ignore={}", columns.reference(*at))));
-    format!("--table '{}'", items.join(",").replace('\'', r"'\''"))
+    items.join(",")
 }
 
 /// The role of each column, the ignored columns, and the guesses.

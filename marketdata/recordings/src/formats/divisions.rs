@@ -9,6 +9,7 @@ use super::file_market::is_market_word;
 use super::layout::{Column, Layout};
 use super::number::{self, is_missing};
 use super::records::{shown, time_in};
+use super::sample::Sample;
 use super::vocabulary::{means, plain};
 use crate::captures::listing::split_symbol;
 use crate::interval::Interval;
@@ -88,6 +89,28 @@ fn is_market(value: &[u8]) -> bool {
     let text = shown(value);
     let pair = split_symbol(&text.replace(['/', '-', '_'], "").to_uppercase());
     is_venue(value) || is_market_word(&text) || pair.is_some_and(|(_, quote)| quote.contains("USD"))
+}
+
+/// Whether the column of the venue has codes, such as the letters of the exchanges that report one stock's trades,
+/// and all of them have the same prices.
+pub(super) fn is_consolidated_tape(columns: &Columns, sample: &Sample, venue: usize) -> bool {
+    let price = match columns.layout {
+        Layout::Trades => columns.position(Column::Price),
+        Layout::Quotes => columns.position(Column::Bid),
+        _ => None,
+    };
+    let codes = sample.values(venue);
+    let are_codes =
+        codes.len() > 1 && codes.iter().all(|code| code.len() <= 2 || number::is_number(code));
+    let Some(price) = price.filter(|_| are_codes) else { return false };
+    let symbol = columns.position(Column::Symbol).unwrap_or(usize::MAX);
+    let mut markets = BTreeMap::<_, Parts>::new();
+    for [symbol, code, price] in sample.rows([symbol, venue, price]) {
+        if let Ok(price @ 1..) = number::price(price, None) {
+            markets.entry(symbol).or_default().add(code, Point { time: 0, price }, columns.layout);
+        }
+    }
+    markets.values().all(|parts| parts.apart_in_price().is_none())
 }
 
 pub(super) fn likely_role(columns: &Columns, position: usize, value: &[u8]) -> Column {

@@ -140,7 +140,12 @@ impl TableReader {
             (Layout::Trades, Publisher::Unknown | Publisher::Databento) | (Layout::Levels, _) => {
                 self.lacks(Column::Price)
             }
-            _ => false,
+            // With a time, such a row is an empty book.
+            (layout, _) => {
+                let is_empty =
+                    |column: &Column| self.lacks(*column) || self.table.cell(*column) == b"[]";
+                is_missing(self.table.cell(Column::Time)) && layout.required().iter().all(is_empty)
+            }
         }
     }
 

@@ -10,7 +10,7 @@ use protocol::Side;
 use super::columns::Columns;
 use super::layout::{Column, Layout};
 use super::records::{shown, time_in};
-use super::sample::{Entry, Sample, SampleRow};
+use super::sample::{Entry, Sample, SampleRow, is_usual};
 use super::sides::SideReader;
 use super::vocabulary::{is_one_of, means, plain};
 use crate::date::WrittenTime;
@@ -21,12 +21,17 @@ const CASES_MIN: usize = 20;
 const BOOK_EVENTS: [&str; 9] =
     ["add", "insert", "modify", "cancel", "delete", "remove", "quote", "depth", "book"];
 
+/// Parts of the names that only tickers have, and of those that only trades have.
+const TICKER_WORDS: [&str; 5] = ["24h", "bid", "ask", "last", "prevclose"];
+const TRADE_WORDS: [&str; 4] = ["tradeid", "tradeprice", "buyermaker", "takerside"];
+
 type Markets<'a> = [Vec<SampleRow<'a>>];
 
 pub(super) fn against(columns: &Columns, sample: &Sample) -> Option<String> {
     let markets = &sample.markets(columns);
     match columns.layout {
         Layout::Candles => repeated_range(markets)
+            .filter(|_| !opens_at_last_close(markets))
             .or_else(|| list_of_tickers(columns, markets))
             .or_else(|| sizes_as_prices(columns, markets)),
         Layout::Trades | Layout::AggregateTrades => against_trades(columns, sample, markets)
@@ -50,6 +55,28 @@ pub(super) fn against(columns: &Columns, sample: &Sample) -> Option<String> {
         }
         Layout::BookChanges => order_column(columns, sample).filter(|_| columns.has_order_ids()),
         Layout::Bands | Layout::Tickers | Layout::FundingRates => None,
+    }
+}
+
+/// Whether the header names the kind so clearly that the evidence against it is only a doubt. The rows that a test
+/// makes up often look like those of another kind.
+pub(super) fn is_only_doubt(columns: &Columns, sample: &Sample) -> bool {
+    let markets = &sample.markets(columns);
+    let has_word = |words: &[&str]| {
+        columns.names.iter().any(|name| words.iter().any(|word| plain(name).contains(word)))
+    };
+    match columns.layout {
+        _ if !columns.has_header => false,
+        Layout::Candles => !has_word(&TICKER_WORDS) && has_even_steps(markets),
+        Layout::Trades | Layout::AggregateTrades => {
+            let are_sides_clear = unknown_sides(columns, sample).is_none()
+                && (has_word(&["takerside"]) || sides_of_makers(markets).is_none());
+            let are_only_sizes_odd = !has_word(&TICKER_WORDS)
+                && against_trades(columns, sample, markets) == running_total(columns, markets);
+            let is_mixed = columns.unexplained().into_iter().any(|at| has_book_events(sample, at));
+            are_sides_clear && !is_mixed && (has_word(&TRADE_WORDS) || are_only_sizes_odd)
+        }
+        _ => false,
     }
 }
 
@@ -279,6 +306,29 @@ fn repeated_range(markets: &Markets) -> Option<String> {
     ))
 }
 
+/// The open of a ticker is that of a day ago.
+fn opens_at_last_close(markets: &Markets) -> bool {
+    is_usual(steps(markets).filter_map(|(row, next)| {
+        let [open, .., close] = row.candle?;
+        let [next_open, .., next_close] = next.candle?;
+        // The newest row may be the first.
+        (close != next_close).then_some(next_open == close || open == next_close)
+    }))
+}
+
+/// A ticker has the times at which somebody asked for it.
+fn has_even_steps(markets: &Markets) -> bool {
+    let time = |row: &SampleRow| {
+        let [date, clock, close] = row.time;
+        let whole = time_in(&[date, b" ", clock].concat());
+        whole.or_else(|| time_in(date)).or_else(|| time_in(close)).map_or(0, WrittenTime::as_utc)
+    };
+    let mut lengths =
+        Vec::from_iter(steps(markets).map(|(row, next)| time(row).abs_diff(time(next))));
+    lengths.sort_unstable();
+    lengths.chunk_by(u64::eq).any(|equal| 3 * equal.len() > 2 * lengths.len())
+}
+
 fn list_of_tickers(columns: &Columns, markets: &Markets) -> Option<String> {
     columns.names.iter().find(|name| means(name, Column::Bid))?;
     let share = Share::of(markets.iter().map(|rows| rows.len() == 1)).above(90, 2)?;
@@ -341,7 +391,7 @@ fn sides_of_makers(markets: &Markets) -> Option<String> {
     ))
 }
 
-fn unknown_sides(columns: &Columns, sample: &Sample) -> Option<String> {
+pub(super) fn unknown_sides(columns: &Columns, sample: &Sample) -> Option<String> {
     let position = columns.position(Column::Side)?;
     let mut reader = SideReader::new(columns);
     let share = Share::of(sample.cells(position).map(|cell| reader.read(cell).is_err()));
@@ -365,8 +415,12 @@ fn order_column(columns: &Columns, sample: &Sample) -> Option<String> {
         let name = &columns.names[*position];
         means(name, Column::OrderId)
             || plain(name) == "updatetype"
-            || sample.values(*position).iter().any(|value| is_one_of(value, &BOOK_EVENTS))
+            || has_book_events(sample, *position)
     };
     let position = columns.unexplained().into_iter().find(is_of_orders)?;
     Some(format!("`{}` belongs to orders or to the changes of a book", columns.reference(position)))
+}
+
+fn has_book_events(sample: &Sample, position: usize) -> bool {
+    sample.values(position).iter().any(|value| is_one_of(value, &BOOK_EVENTS))
 }

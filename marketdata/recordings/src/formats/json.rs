@@ -10,7 +10,7 @@ use csv::ByteRecord;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::records::{RECORD_BYTES_MAX, Records};
+use super::records::{RECORD_BYTES_MAX, Records, TOO_LONG};
 
 /// The number of rows that are searched for one that shows the columns.
 const FIRST_ROWS: usize = 50;
@@ -28,15 +28,19 @@ pub(super) struct JsonRecords {
 }
 
 impl JsonRecords {
-    /// Returns the keys and the first rows, if the file begins like a table.
-    pub(super) fn first(stream: Stream) -> Option<(Vec<String>, Vec<ByteRecord>)> {
-        let mut records = JsonRecords::open(stream, 0).ok()?;
-        let next = || {
-            let mut record = ByteRecord::new();
-            records.read(&mut record, &mut 0).ok()?.then_some(record)
-        };
-        let rows: Vec<ByteRecord> = std::iter::from_fn(next).take(FIRST_ROWS).collect();
-        (!rows.is_empty()).then_some((records.keys, rows))
+    /// Returns the keys and the first rows. Errors: the very first row is invalid.
+    pub(super) fn first(stream: Stream) -> Result<(Vec<String>, Vec<ByteRecord>)> {
+        let mut records = JsonRecords::open(stream, 0)?;
+        let mut rows = Vec::new();
+        let mut record = ByteRecord::new();
+        while rows.len() < FIRST_ROWS {
+            match records.read(&mut record, &mut 0) {
+                Ok(true) => rows.push(record.clone()),
+                Err(error) if rows.is_empty() => return Err(error),
+                _ => break,
+            }
+        }
+        Ok((records.keys, rows))
     }
 
     pub(super) fn open(mut stream: Stream, offset: usize) -> Result<JsonRecords> {
@@ -107,9 +111,8 @@ impl JsonRecords {
                 _ => {}
             }
         }
-        bail!(
-            "it does not end within the file or within {RECORD_BYTES_MAX} bytes: download the file again"
-        )
+        ensure!((self.text.len() as u64) < RECORD_BYTES_MAX, TOO_LONG);
+        bail!("it does not end within the file: download the file again")
     }
 }
 

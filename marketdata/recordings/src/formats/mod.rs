@@ -32,10 +32,13 @@ mod sample;
 mod sides;
 pub(crate) mod statement;
 mod table;
+mod time_of_day;
 mod typed;
 mod vocabulary;
 mod volumes;
 mod yahoo;
+
+use std::collections::BTreeSet;
 
 use anyhow::Result;
 
@@ -47,8 +50,8 @@ use container::Container;
 use events::TableReader;
 use layout::{Column, Layout, Publisher};
 use names::Names;
-use proposal::Detection;
-use row::Reader;
+use proposal::{Advice, Detection};
+use row::{Name, Reader};
 use sample::Sample;
 use table::{Conventions, Shape, Table};
 
@@ -111,7 +114,9 @@ impl Format {
         let (container, mut tables) = match Container::detect(input, head, &statements)? {
             Detection::Tables(container, tables) => (container, tables),
             Detection::Rejected(reason) => return Ok(Recognition::Rejected(reason)),
-            Detection::Unknown(advice) => return Ok(Recognition::Unknown(advice)),
+            Detection::Unknown(advice) => {
+                return Ok(Recognition::Unknown(advice.map(|advice| checked(advice, input, head))));
+            }
         };
         let first = &tables[0][0];
         let chosen = if is_documented(first) {
@@ -191,9 +196,35 @@ impl Format {
         self.shape()?.columns.statement
     }
 
-    /// The evidence against the kind that the user has stated.
-    pub(crate) fn objection(&self) -> Option<&str> {
-        self.shape()?.columns.objection.as_deref()
+    /// What may be misread, as sentences for a report.
+    pub(crate) fn warnings(&self, input: &Input) -> Vec<String> {
+        let Some(Shape { columns, .. }) = self.shape() else { return Vec::new() };
+        let source = if columns.statement.is_some() { "--table states" } else { "its header says" };
+        let of_kind = columns.objection.iter().map(|objection| {
+            format!("{input} is played as {}, as {source}, but {objection}.", self.name())
+        });
+        of_kind
+            .chain(columns.warnings.iter().map(|warning| format!("{input}: {warning}.")))
+            .collect()
+    }
+
+    /// What was decided without the user. `names` are the markets of the rows.
+    pub(crate) fn notes(&self, names: &[Name]) -> Vec<String> {
+        let Some(Shape { columns, .. }) = self.shape() else { return Vec::new() };
+        let mut notes = columns.notes.clone();
+        let symbols = BTreeSet::from_iter(names.iter().map(|name| (&name.symbol, &name.market)));
+        if symbols.len() < names.len() && !columns.is_venue_stated {
+            let mut joined = columns.clone();
+            joined.join_venues();
+            notes.push(format!(
+                "each venue is played as a symbol of its own: {} joins them",
+                description::flag(&joined)
+            ));
+        }
+        if names.iter().any(|name| name.market == "swap") {
+            notes.push("OKX gives the sizes of a swap in contracts: each is played as one unit of the base asset".to_owned());
+        }
+        notes
     }
 
     pub(crate) fn has_row_per_level(&self) -> bool {
@@ -253,6 +284,22 @@ impl Format {
     pub(crate) fn is_utc_assumed(&self) -> bool {
         self.shape().is_some_and(|it| it.conventions.is_utc_assumed)
     }
+}
+
+/// Tries the suggested `--table` on the rows, as the user would.
+fn checked(advice: Advice, input: &Input, head: &[u8]) -> String {
+    let corrected = advice.suggestion.as_ref().and_then(|suggested| {
+        let statement = description::statement(suggested).parse().ok()?;
+        let Ok(Detection::Tables(container, tables)) =
+            Container::detect(input, head, &[(0, &statement)])
+        else {
+            return None;
+        };
+        let reading = &tables[0][0];
+        let sample = Sample::read(&mut *container.open(input, reading, &|_| true).ok()?, reading);
+        confirmation::corrected(reading, &sample).map(Box::new)
+    });
+    Advice { suggestion: corrected.or(advice.suggestion), ..advice }.text()
 }
 
 /// Whether the table is in a vendor's own format, which says what its rows are.

@@ -14,6 +14,8 @@ use crate::input::Input;
 use crate::symbol::{Options, SYMBOLS_MAX};
 
 const NAME_BYTES_MAX: usize = 100;
+/// As in OKX's `BTC-USDT-SWAP`.
+const SWAP_SUFFIX: &str = "-SWAP";
 
 /// The symbols of one table.
 pub(super) struct Names {
@@ -46,6 +48,9 @@ impl Names {
             }
             (Publisher::Databento, _) => ("databento", "dbn", false),
             (_, Some(name)) => (name.venue.as_str(), name.market(), false),
+            _ if is_guessed && input.names().any(|name| name.contains(SWAP_SUFFIX)) => {
+                (UNKNOWN_VENUE, "swap", false)
+            }
             _ => (
                 UNKNOWN_VENUE,
                 if is_futures == Some(true) { "futures" } else { "spot" },
@@ -105,6 +110,10 @@ impl Names {
         let mut name = self.common.clone();
         if table.has(Column::Symbol) {
             name.symbol = table.read(Column::Symbol, word)?.to_uppercase();
+        }
+        if name.is_market_guessed && name.symbol.ends_with(SWAP_SUFFIX) {
+            "swap".clone_into(&mut name.market);
+            name.is_market_guessed = false;
         }
         if !is_missing(table.cell(Column::Venue)) {
             set_venue(&mut name, &table.read(Column::Venue, word)?, table.shape.columns.publisher);

@@ -31,7 +31,27 @@ pub(super) enum Detection<F> {
     /// A table that cannot be played, and why.
     Rejected(String),
     /// With advice if it is a table, for the case that no other reader knows the file.
-    Unknown(Option<String>),
+    Unknown(Option<Advice>),
+}
+
+/// The message for a file that proposes no kind.
+#[derive(Default)]
+pub(super) struct Advice {
+    pub(super) cause: String,
+    pub(super) suggestion: Option<Box<Columns>>,
+    /// Why a given `--table` was not used.
+    pub(super) misfit: String,
+}
+
+impl Advice {
+    pub(super) fn text(self) -> String {
+        let Advice { cause, suggestion, misfit } = self;
+        let Some(reading) = suggestion else { return cause };
+        format!(
+            "{cause}. Check and state its kind (candles, trades, quotes, books or levels) and its columns: {}{misfit}",
+            flag(&reading)
+        )
+    }
 }
 
 /// `row` is the first row; it is empty if there is none.
@@ -171,12 +191,12 @@ fn misfit(header: &Header, row: &[&[u8]], statements: &Statements) -> String {
     })
 }
 
-/// The message for a table that proposes no kind. `None` unless its row has a time and numbers.
+/// `None` unless the row has a time and numbers.
 pub(super) fn advice(
     header: Option<&Header>,
     row: &[&[u8]],
     statements: &Statements,
-) -> Option<String> {
+) -> Option<Advice> {
     let has_time = row.iter().any(|cell| time_in(cell).is_some());
     if !has_time || row.iter().filter(|cell| is_number(cell) || is_list(cell)).count() < 2 {
         return None;
@@ -209,9 +229,9 @@ pub(super) fn advice(
     } else {
         "it has no header"
     };
-    Some(format!(
-        "{cause}{hint}. Check and state its kind (candles, trades, quotes, books or levels) and its columns: {}{}",
-        flag(&reading),
-        misfit(header.unwrap_or(&assumed), row, statements)
-    ))
+    Some(Advice {
+        cause: format!("{cause}{hint}"),
+        suggestion: Some(Box::new(reading)),
+        misfit: misfit(header.unwrap_or(&assumed), row, statements),
+    })
 }

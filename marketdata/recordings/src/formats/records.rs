@@ -8,6 +8,7 @@ use crate::date::{self, DateOrder, WrittenTime};
 
 /// The size limit of one row.
 pub(super) const RECORD_BYTES_MAX: u64 = 1 << 20;
+pub(super) const TOO_LONG: &str = "longer than 1048576 bytes: save fewer columns or levels, or look for a quote that does not end";
 const SHOWN_CHARACTERS_MAX: usize = 40;
 
 /// Reads the rows of a table, with each cell as text. A missing value is an empty cell.

@@ -113,6 +113,11 @@ impl Sample {
     }
 }
 
+/// Whether more than nine in ten cases hold. Real files have single rows of any form.
+pub(super) fn is_usual(cases: impl Iterator<Item = bool>) -> bool {
+    cases.map(|holds| if holds { 1 } else { -9 }).sum::<i64>() > 0
+}
+
 fn cell(record: &ByteRecord, position: Option<usize>) -> &[u8] {
     position.and_then(|position| record.get(position)).map_or(b"", bare)
 }

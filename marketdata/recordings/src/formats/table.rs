@@ -189,7 +189,7 @@ impl Table {
     pub(super) fn written_time(&self, column: Column, order: DateOrder) -> Option<WrittenTime> {
         let cell = self.cell(column);
         if column == Column::Time && self.has(Column::TimeOfDay) {
-            return date::parse(&[cell, b" ", self.cell(Column::TimeOfDay)].concat(), order);
+            return date::parse_apart(cell, self.cell(Column::TimeOfDay), order);
         }
         date::parse(cell, order).or_else(|| {
             let usual_ns = match self.shape.columns.publisher {

@@ -28,13 +28,15 @@ fn pasted(given: Fixture) -> Fixture {
 fn a_rejection_has_the_evidence_and_a_flag_that_works() {
     let by_price = (0..40).map(|level| format!("{},{},1\n", MS + level * 17 % 41, 100 + level));
     let bursts = (0..40).map(|row| format!("{},{},1\n", MS + row / 5 * 1_000 + row, 100 - row % 5));
+    let polled = (0..30)
+        .map(|row| format!("{},50,90,10,{}\n", MS + (2 * row + row % 2) * 1_000, 50 + row % 3));
     let changes = |second| {
         format!("\"[[9,1]{}]\",\"[[10,1]]\"", [",[8,1],[7,1],[6,1]", ""][second as usize % 2])
     };
     for (text, evidence) in [
         (format!("time,price,qty\n{}", String::from_iter(bursts)), "bursts of rows are ladders"),
         (
-            table("o,h,l,c,v", 30, |second| format!("50,90,10,51,{}", 5_000 + second)),
+            table("o,h,l,last,v", 30, |second| format!("50,90,10,51,{}", 5_000 + second)),
             "range of a day",
         ),
         (table("bids,asks", 30, changes), "the number of levels jumps"),
@@ -51,9 +53,12 @@ fn a_rejection_has_the_evidence_and_a_flag_that_works() {
             "`level` numbers the levels",
         ),
         (table("price,qty,event", 9, |_| "9,1,cancel".into()), "`event` belongs to orders"),
-        (table("price,volume", 30, |second| format!("9,{}", 5_000 + second)), "total of a day"),
+        (
+            table("price,volume,bid", 30, |second| format!("9,{},8", 5_000 + second)),
+            "total of a day",
+        ),
         (table("price,qty", 30, |second| format!("9,{}", second % 3)), "the size 0"),
-        (table("o,h,l,c", 30, |second| format!("50,90,10,{}", 50 + second % 3)), "range of a day"),
+        (format!("time,o,h,l,c\n{}", String::from_iter(polled)), "range of a day"),
         (
             table("bp,bs,ap,as", 30, |second| {
                 format!("{},1,{},1", 50 - second % 5, 51 + second % 5)
@@ -197,4 +202,123 @@ fn a_statement_applies_only_to_the_files_that_it_fits() {
     {
         assert!(text.parse::<recordings::TableStatement>().is_err(), "{text}");
     }
+}
+
+#[test]
+fn a_doubt_about_a_clear_header_is_a_warning() {
+    for (text, evidence) in [
+        (
+            table("o,h,l,c,v", 30, |second| format!("50,90,10,51,{}", 5_000 + second)),
+            "range of a day",
+        ),
+        (table("price,volume", 30, |second| format!("9,{}", 5_000 + second)), "total of a day"),
+        (
+            table("price,qty,trade_id,order_id", 30, |second| format!("9,1,{second},{second}")),
+            "belongs to orders",
+        ),
+    ] {
+        has(&given(NAME, text).open().caveats().concat(), evidence);
+    }
+    let chained = table("o,h,l,c", 30, |second| {
+        format!("{},90,10,{}", 50 + second % 3, 50 + (second + 1) % 3)
+    });
+    assert!(given(NAME, chained).open().caveats().is_empty());
+}
+
+#[test]
+fn codes_of_exchanges_are_one_market_unless_their_prices_differ() {
+    let tape = |venues: [&str; 2], distance: u64| {
+        given(
+            NAME,
+            table("price,qty,exchange", 60, |second| {
+                format!(
+                    "{},1,{}",
+                    1_000 + second % 3 + second % 2 * distance,
+                    venues[second as usize % 2]
+                )
+            }),
+        )
+    };
+    assert_eq!(tape(["N", "P"], 0).open().listings().len(), 1);
+    assert_eq!(tape(["4", "11"], 0).open().listings().len(), 1);
+    assert_eq!(tape(["N", "P"], 50).open().listings().len(), 2);
+    assert_eq!(tape(["N", "P"], 0).table("trades,venue=exchange").open().listings().len(), 2);
+    has(&tape(["kraken", "okx"], 0).info(), "ignore=exchange' joins them");
+}
+
+#[test]
+fn a_time_of_day_is_read_or_named() {
+    let with = |header: &str, time: &str| {
+        let rows =
+            (10..50).map(|second| format!("{},9,1\n", time.replace('#', &second.to_string())));
+        given(NAME, format!("{header},price,size\n{}", String::from_iter(rows)))
+    };
+    let expected = with("time", "2024-01-01 14:30:#").updates();
+    for (header, time) in [
+        ("DATE,TIME_M", "20240101,14:30:#.000"),
+        ("date,Uhrzeit", "2024-01-01,14:30:#"),
+        ("date,time", "2024-01-01,1430#000"),
+        ("date,time", "2024-01-01 00:00:00,14:30:#"),
+    ] {
+        assert_eq!(with(header, time).updates(), expected, "{header} {time}");
+    }
+    has(&with("date,ms_of_day", "20240101,522#000").failure().1, "`ms_of_day` seems to be a part");
+    has(&with("date,hour,minute", "20240101,14,#").failure().1, "`minute` seems to be a part");
+    has(&with("date,time,half", "20240101,2:30:#,PM").failure().1, "`half` seems to be a part");
+    has(&with("date,time,millis", "20240101,14:30:00,#").info(), "`millis` is not added");
+    has(&with("date", "20240101").open().caveats().concat(), "at midnight");
+    let daily = "date,o,h,l,c,high_at\n2024-01-01,2,3,1,2,10:31\n2024-01-02,2,3,1,2,15:02\n";
+    has(&given(NAME, daily).info(), "ignored high_at");
+}
+
+#[test]
+fn a_value_is_not_taken_for_the_volume() {
+    let with = |header: &str, row: &str| given(NAME, table(header, 9, |_| row.into()));
+    let expected = with("o,h,l,c,v", "50,51,49,50,2").updates();
+    for names in ["quoteVolume,volume", "amount,vol", "volume,amount"] {
+        assert_eq!(
+            with(&format!("o,h,l,c,{names}"), "50,51,49,50,2,100").updates(),
+            expected,
+            "{names}"
+        );
+    }
+    assert_eq!(
+        with("price,volume,amount", "50,2,100").updates(),
+        with("price,qty", "50,2").updates()
+    );
+    has(&with("o,h,l,c,vol,turnover", "50,51,49,50,2,10000").info(), "lots or contracts");
+    has(&with("o,h,l,c,Volume USDT", "50,51,49,50,100").info(), "suggests the quote asset");
+    has(&with("instId,px,sz", "ABC-USDT-SWAP,50,2").info(), "in contracts");
+}
+
+#[test]
+fn the_advice_for_an_unknown_header_fits_the_rows() {
+    let rows = (0..60).map(|row| format!("{},{},3,{}\n", MS + row * 1_000, 101 - row % 2, row % 2));
+    let given = given(NAME, format!("Zeit,Kurs,Menge,Art\n{}", String::from_iter(rows)));
+    has(&pasted(given).described().concat(), "trade Buy 3@101");
+}
+
+#[test]
+fn a_row_may_be_long_or_empty() {
+    let side = |depth: u64, first: u64| {
+        Vec::from_iter(
+            (first..first + depth).map(|price| format!("[{price}.00000000, 1.00000000]")),
+        )
+        .join(", ")
+    };
+    let books = |depth| {
+        table("bids,asks", 2, |_| format!("\"[{}]\",\"[{}]\"", side(depth, 1), side(depth, 90_000)))
+    };
+    assert_eq!(given(NAME, books(3_000)).updates()[0].changes.len(), 6_001);
+    has(&given(NAME, books(40_000)).failure().1, "fewer columns or levels");
+    has(
+        &given(NAME, format!("{{\"time\": {MS}, \"bids\": [{}]}}", side(40_000, 1))).failure().1,
+        "row 1: longer than",
+    );
+    has(
+        &given(NAME, format!("{{'time': {MS}, 'px': 9, 'sz': 1}}")).failure().1,
+        "row 1: not valid JSON",
+    );
+    let quotes = table("bp,bs,ap,as,source", 3, |_| "9,1,10,1,x".into());
+    assert_eq!(given(NAME, format!("{quotes},,,,,x\n")).updates(), given(NAME, quotes).updates());
 }

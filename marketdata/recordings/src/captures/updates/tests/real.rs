@@ -1,5 +1,4 @@
-//! Tests with recordings of real exchanges, in the folder that `OUTCRY_CAPTURES` names or beside the
-//! repository.
+//! Tests with recordings of real exchanges.
 
 use std::collections::HashSet;
 
