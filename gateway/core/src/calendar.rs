@@ -30,7 +30,7 @@ const RANGE_MIN: usize = 3;
 
 /// Parses a set of days; bit 0 is Monday.
 pub fn parse_days(text: &str) -> Option<u8> {
-    let day = |text: &str| DAYS.iter().position(|day| *day == text);
+    let day = |text: &str| DAYS.iter().position(|day| day.eq_ignore_ascii_case(text));
     text.split(',').try_fold(0u8, |set, item| {
         let (first, last) = match item.trim().split_once('-') {
             Some((first, last)) => (day(first.trim())?, day(last.trim())?),
@@ -58,7 +58,7 @@ pub fn days_text(set: u8) -> String {
     items.join(",")
 }
 
-/// Parses `09:30` or `09:30:00` as seconds since midnight.
+/// Parses `9:30`, `09:30` or `09:30:00` as seconds since midnight.
 pub fn parse_time(text: &str) -> Option<u32> {
     let parts: Vec<&str> = text.split(':').collect();
     let number = |text: &str, end: u32| {
@@ -70,7 +70,11 @@ pub fn parse_time(text: &str) -> Option<u32> {
         [hours, minutes, seconds] => (hours, minutes, seconds),
         _ => return None,
     };
-    Some(number(hours, 24)? * 3_600 + number(minutes, 60)? * 60 + number(seconds, 60)?)
+    Some(
+        number(&format!("{hours:0>2}"), 24).filter(|_| !hours.is_empty())? * 3_600
+            + number(minutes, 60)? * 60
+            + number(seconds, 60)?,
+    )
 }
 
 pub fn time_text(second: u32) -> String {
@@ -108,6 +112,13 @@ pub fn parse_date(text: &str) -> Option<u16> {
 /// Gives a calendar a time zone, with as many of its offsets as fit: those until 2065 for daylight saving time.
 pub fn set_zone(calendar: &mut TradingCalendar, name: &str) -> Result<(), String> {
     let unknown = || {
+        if name.trim_start_matches(char::is_alphabetic).starts_with(['+', '-'])
+            && name.ends_with(char::is_numeric)
+        {
+            return format!(
+                "{name:?} is an offset, which says nothing of daylight saving time: name the zone, as in \"Asia/Kolkata\""
+            );
+        }
         let names = jiff::tz::db().available().map(|known| known.to_string());
         let distance_of = |known: &String| {
             let city = known.rsplit('/').next().unwrap_or_default();
@@ -300,7 +311,8 @@ mod tests {
         check("sat, sun", Some(0b110_0000), "sat,sun");
         check("fri-mon", Some(0b111_0001), "mon,fri-sun");
         check("mon,wed-wed", Some(0b101), "mon,wed");
-        for text in ["", "mon-", "Mon", "day", "mon;tue", "mon--tue", ","] {
+        assert_eq!(parse_days("Mon-Fri"), Some(0b1_1111));
+        for text in ["", "mon-", "day", "mon;tue", "mon--tue", ","] {
             check(text, None, "");
         }
         for set in 1..128 {
@@ -314,7 +326,10 @@ mod tests {
             assert_eq!(parse_time(text), Some(second), "{text}");
             assert!(time_text(second).starts_with(text));
         }
-        for text in ["", "9:30", "24:00:00", "09:60", "09:30:60", "+9:30", "09:30:00:00", "0930"] {
+        assert_eq!(parse_time("9:30"), Some(34_200));
+        for text in
+            ["", ":30", "9:3", "24:00:00", "09:60", "09:30:60", "+9:30", "09:30:00:00", "0930"]
+        {
             assert_eq!(parse_time(text), None, "{text}");
         }
     }
