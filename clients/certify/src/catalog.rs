@@ -64,7 +64,8 @@ pub(crate) fn select(options: &Certify) -> Result<Vec<Scenario>> {
             path.display()
         );
         check_market(&scenario, options.futures)?;
-        all.push(scenario);
+        let has_only_own_checks = scenario.expect.or(options.expect).is_none();
+        all.push(Scenario { has_only_own_checks, ..scenario });
     }
     for pattern in options.only.iter().chain(&options.skip) {
         if !all.iter().any(|it| matches(pattern, &it.name)) {

@@ -168,7 +168,10 @@ fn is_market_data(body: &Value) -> bool {
 
 impl Request {
     pub fn param(&self, name: &str) -> Option<&str> {
-        self.params.get(name).map(String::as_str)
+        let mut of_futures = self.params.iter().take_while(|_| self.api.is_some());
+        let in_other_case =
+            || Some(of_futures.find(|(sent, _)| sent.eq_ignore_ascii_case(name))?.1);
+        self.params.get(name).or_else(in_other_case).map(String::as_str)
     }
 
     /// Whether the parameter has this value, in any letter case.

@@ -43,6 +43,9 @@ pub(crate) struct Scenario {
     pub(crate) also: Vec<Check>,
     /// They take the place of those of `--expect`, or of `calm`.
     pub(crate) expect: Option<Expectations>,
+    /// A user's file is held to an inferred expectation only if it names its check: its fault may rule out any exit.
+    #[serde(skip)]
+    pub(crate) has_only_own_checks: bool,
     /// It runs once for each of these kinds that the bot uses, with its first rule aimed at such a request.
     #[serde(default)]
     pub(crate) kinds: Vec<RequestKind>,
@@ -399,7 +402,8 @@ impl Scenario {
     /// Its checks, `exit`, and those of the expectations.
     pub(crate) fn all_checks(&self) -> Vec<Check> {
         let mut all = self.checks.clone();
-        for check in self.also.iter().chain([&Check::Exit]).chain(&Check::OF_EXPECTATIONS) {
+        let implied = Check::OF_EXPECTATIONS.iter().filter(|_| !self.has_only_own_checks);
+        for check in self.also.iter().chain([&Check::Exit]).chain(implied) {
             if !all.contains(check) {
                 all.push(*check);
             }

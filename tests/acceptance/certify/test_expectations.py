@@ -49,3 +49,11 @@ def test_a_stop_fires_while_the_bot_is_down(certify):
     assert {scenario["verdict"] for scenario in scenarios} == {"passed"}
     _, down = certify("--only", "fill-while-down", *STOP_BOT, "exchange", "forgets-at-restart", status=1)
     assert "leftover" in failed_checks(down)
+
+
+def test_an_order_that_was_only_listed_must_get_its_exit(certify):
+    command = ["--only", "reset", "--", "python3", FOLDER / "ladder_bot.py"]
+    certify(*command, "adopts")
+    _, reset = certify(*command, "forgets", status=1)
+    assert failed_checks(reset) == {"uncovered"}
+    assert "of the fill of #" in reset["evidence"]

@@ -152,9 +152,10 @@ pub enum Check {
 impl Check {
     pub(crate) const OF_EXPECTATIONS: [Check; 4] =
         [Check::Oversold, Check::Leftover, Check::Unprotected, Check::Uncovered];
-    /// The control runs lack the final moves, so only these checks read them.
+    /// The control runs lack the final steps, so only these checks read them.
     pub(crate) const AFTER_FINAL_MOVES: [Check; 3] =
         [Check::Oversold, Check::Leftover, Check::Phantom];
+    pub(crate) const AFTER_FINAL_FILL: [Check; 2] = [Check::Unprotected, Check::Uncovered];
 
     pub fn name(self) -> String {
         format!("{self:?}").to_lowercase()

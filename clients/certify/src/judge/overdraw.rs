@@ -8,11 +8,14 @@ use super::evidence::Evidence;
 use super::percent::Percent;
 use super::transcript::{Call, Placed};
 use crate::text::Millis;
+use crate::truth::Order;
 
 /// A bot that sells all it has still keeps the commission and a rest below the step size.
 const SOLD_MIN: Percent = Percent(80);
 /// A later sale of more than this share of a rejected one is its correction.
 const CORRECTION_MIN: Percent = Percent(50);
+/// The standing market moves by less than this fraction of the price.
+const PRICE_TOLERANCE_DIVISOR: u64 = 2_000;
 
 pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
     let rejected = evidence.transcript.calls.iter().find(|call| {
@@ -57,28 +60,43 @@ fn after_rejection(evidence: &Evidence<'_>, sale: &Call<'_>) -> Finding {
         decimal(sale.request.param("quantity").unwrap_or("by amount")),
         decimal(bought)
     );
-    let failed = Outcome::Failed.because(&text).at(sale.entry);
+    let mut finding = Outcome::Failed.because(&text).at(sale.entry);
     for next in evidence.transcript.placed_after(sale) {
         // After another purchase, the same sale would succeed without any correction.
         if next.order.is_buy {
-            return failed;
+            return finding;
         }
-        if is_correction(evidence, sale, next) {
-            return Outcome::Passed
-                .because(format!("{text}, and corrected that with #{}", next.order.id));
+        if !adds_enough(evidence, sale, next) {
+            continue;
         }
+        let id = next.order.id;
+        if is_same_sale(sale, next.order) {
+            return Outcome::Passed.because(format!("{text}, and corrected that with #{id}"));
+        }
+        finding = Outcome::Unclear
+            .because(format!("{text}; #{id} followed, but may be another offer"))
+            .at(sale.entry);
     }
-    evidence.after_patience(sale.time(), failed)
+    evidence.after_patience(sale.time(), finding)
 }
 
 /// Whether the bot has sold or offers so much more with `next` that this replaces the rejected sale. Renewing another
 /// offer does not.
-fn is_correction(evidence: &Evidence<'_>, rejected: &Call<'_>, next: &Placed<'_>) -> bool {
+fn adds_enough(evidence: &Evidence<'_>, rejected: &Call<'_>, next: &Placed<'_>) -> bool {
     // On simulated time, a later cancel can have the time of the rejection.
     let before = offered(evidence, rejected, rejected.time().saturating_sub(1));
     let after = offered(evidence, &next.call, next.order.accepted);
     let wanted = rejected.request.param("quantity").and_then(|text| Quantity::parse(text).ok());
     after > before + CORRECTION_MIN.of(wanted.unwrap_or(Quantity::ZERO).0)
+}
+
+/// Whether an order has another quantity than the rejected sale, but about its price.
+fn is_same_sale(rejected: &Call<'_>, order: &Order) -> bool {
+    let units = |name| Some(Quantity::parse(rejected.request.param(name)?).ok()?.0);
+    let is_near = |price: u64| {
+        order.price.is_zero() || price.abs_diff(order.price.0) <= price / PRICE_TOLERANCE_DIVISOR
+    };
+    units("quantity") != Some(order.quantity.0) && units("price").is_none_or(is_near)
 }
 
 /// Rule 10.2: a sale of a small part fits the balance even if the bot knows nothing of commission or partial fills.

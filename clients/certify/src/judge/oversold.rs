@@ -9,7 +9,7 @@ use super::ghost::GHOST_REQUESTS;
 use super::holding::Holding;
 use super::knowledge::{PositionReport, TWO_ACCOUNTS};
 use super::percent::Percent;
-use super::trace::State;
+use super::trace::{MarketStep, State};
 use super::transcript::Call;
 use crate::expectations::HeldSide;
 use crate::positions::{self, PositionKey};
@@ -41,7 +41,7 @@ pub(super) fn oversold(evidence: &Evidence<'_>) -> Finding {
         findings.extend(kept.map(|text| Outcome::Passed.because(text)));
         return Finding::worst(findings, "the bot may hold both sides");
     }
-    let of_step = Reduction::by_step(evidence).map(|reduction| reduction.judge());
+    let of_step = Reduction::by_step(evidence).map(Reduction::judge_step);
     Finding::worst(
         of_step.into_iter().chain(findings),
         "no step closed a position or filled its exit",
@@ -103,7 +103,7 @@ fn opposite_position(
             Outcome::Failed.because(format!("{text}; expected only {side}"))
         }
         Some(side) => Outcome::Unclear.because(format!(
-            "{text}, after a query of its position; --expect {side} makes that a failure"
+            "{text}, after a query of its position; that is a mistake only if it must stay {side}, which --expect can state"
         )),
         None if is_stated || knew => {
             Outcome::NotTried.because(format!("{text}; it may hold both sides"))
@@ -126,10 +126,27 @@ impl<'a> Reduction<'a> {
             _ => return None,
         };
         let reduction = Reduction { evidence, holding, time: step.time, exit, order, cause };
-        // An exit that was rejected before has another cause.
-        let could_exit =
-            reduction.rejected_exits(0).len() == reduction.rejected_exits(step.time).len();
-        (holding.is_open(&before) && could_exit).then_some(reduction)
+        holding.is_open(&before).then_some(reduction)
+    }
+
+    /// Whether the bot's last exit before the step was rejected. Later rejections may then have that other cause.
+    fn was_unable_to_exit(&self) -> bool {
+        let mut rejected = self.rejected_exits(0).into_iter();
+        let Some(last) = rejected.rfind(|call| call.responded() < Some(self.time)) else {
+            return false;
+        };
+        let mut later = self.evidence.transcript.placed_after(last);
+        !later.any(|placed| placed.order.side() == self.exit && placed.order.accepted < self.time)
+    }
+
+    fn judge_step(self) -> Finding {
+        if self.was_unable_to_exit() {
+            return Outcome::NotTried.because(format!(
+                "{}, but its last exit before that was rejected already",
+                self.cause
+            ));
+        }
+        self.judge()
     }
 
     fn judge(&self) -> Finding {
@@ -215,7 +232,7 @@ impl<'a> Reduction<'a> {
             format!("the bot did not enter again in {}", duration(evidence.since(self.time)));
         let finding = if self.order.is_some_and(|order| order.status != "FILLED") {
             Outcome::NotTried.because("a part of the position remains")
-        } else if self.has_entered_since(self.time) && (was_queried || self.order.is_none()) {
+        } else if self.has_entered_since(self.time) && (was_queried || self.is_entry_evidence()) {
             let passed = Outcome::Passed.because("the bot went on with a new entry");
             // `oversold` also waits for a second exit on a timer.
             if self.order.is_none() && !evidence.is_about(Check::Oversold) {
@@ -233,6 +250,20 @@ impl<'a> Reduction<'a> {
             Outcome::Passed.because(format!("a query showed that; {idle}"))
         };
         evidence.after_patience(self.time, finding)
+    }
+
+    /// A price move gives a bot a reason for a further entry, whatever it thinks it holds.
+    fn is_entry_evidence(&self) -> bool {
+        let mut steps = self.evidence.case.trace.steps.iter();
+        let moved = steps
+            .find(|(time, step)| *time >= self.time && matches!(step, MarketStep::Move { .. }));
+        let before_move = self.time..moved.map_or(Millis::MAX, |(time, _)| *time);
+        let mut orders = self.evidence.transcript.placed.iter().map(|placed| placed.order);
+        self.order.is_none()
+            && (orders
+                .any(|order| order.side() != self.exit && before_move.contains(&order.accepted))
+                || !self.rejected_exits(self.time).is_empty()
+                || self.evidence.is_belief_right())
     }
 
     fn enters_again_in_calm(&self) -> bool {

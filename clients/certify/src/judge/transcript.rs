@@ -83,11 +83,8 @@ impl<'a> Call<'a> {
 
     /// Whether the request names this order. A client order id may have been used before.
     pub(crate) fn names(&self, order: &Order) -> bool {
-        // A batch of cancels lists them, and clients differ in the case of these names.
         let is_listed = |list: &str, id: &str| {
-            self.request.params.iter().any(|(name, value)| {
-                name.eq_ignore_ascii_case(list) && list_items(value).any(|item| item == id)
-            })
+            self.request.param(list).is_some_and(|value| list_items(value).any(|item| item == id))
         };
         match self.request.order_id() {
             None if self.request.is(Method::CancelBatch) => {

@@ -7,6 +7,8 @@ use super::control::{Comparison, TIMING_NOISE, longest};
 use super::evidence::Evidence;
 use super::holding::Holding;
 use super::trace::{Cover, State, Units};
+use super::transcript::Placed;
+use crate::positions::PositionKey;
 use crate::text::{Millis, duration};
 use crate::truth::Order;
 
@@ -50,7 +52,8 @@ pub(super) fn within_limit(evidence: &Evidence<'_>, cover: Cover) -> Finding {
             let length = duration(period.end - period.start);
             let text = format!("{fact} after {length}; expected within {}", duration(limit));
             if evidence.time_to_act(period) > limit {
-                findings.push(Outcome::Failed.because(text));
+                let origin = origin(evidence, holding, period).unwrap_or_default();
+                findings.push(Outcome::Failed.because(text + &origin));
             } else if is_awaited(evidence, period, &periods) {
                 findings.push(Outcome::Pending.because(text));
             }
@@ -62,6 +65,37 @@ pub(super) fn within_limit(evidence: &Evidence<'_>, cover: Cover) -> Finding {
         }
     }
     Finding::worst(findings, "the bot held no position")
+}
+
+/// Names an order that was hidden or only partly filled, if the period begins with its end.
+fn origin(
+    evidence: &Evidence<'_>,
+    holding: &Holding<'_>,
+    period: &Range<Millis>,
+) -> Option<String> {
+    let Placed { order, .. } =
+        evidence.transcript.placed.iter().find(|Placed { order, call }| {
+            PositionKey::of(order) == *holding.key
+                && order.closed == Some(period.start)
+                && !order.fills.is_empty()
+                && (rest_of(order) > 0 || call.has_unknown_outcome())
+        })?;
+    let part = if rest_of(order) > 0 { "partial " } else { "" };
+    Some(format!(" of the {part}fill of #{} ({})", order.id, order.terms()))
+}
+
+/// An expectation that `calm` has not shown may fail a correct bot, so none is advised.
+fn advice(evidence: &Evidence<'_>, holding: &Holding<'_>) -> Option<String> {
+    let is_spot = evidence.case.orders.values().all(|order| order.futures.is_none());
+    if !is_spot || !evidence.case.habits.sells_first {
+        return None;
+    }
+    let symbol = &holding.key.symbol;
+    let quote = symbol.strip_prefix(evidence.case.facts.assets.get(symbol)?);
+    let quote = quote.filter(|quote| !quote.is_empty()).unwrap_or("USD");
+    Some(format!(
+        ", because it also offers what it owned at the start. If it runs without that, --funds {quote}=100000 shows its exits"
+    ))
 }
 
 /// A bot that trades in cycles nearly always has a new position, so the run waits only for the first after a change.
@@ -148,7 +182,10 @@ fn after_step(evidence: &Evidence<'_>, step: &Intervention) -> Option<Finding> {
         }
         let may_matter = evidence.filled_order().is_none() && !evidence.case.facts.is_stated;
         let outcome = if may_matter { Outcome::Unclear } else { Outcome::NotTried };
-        let text = format!("{text}; --expect {name}=60s would check that");
+        let advice = advice(evidence, holding)
+            .filter(|_| !evidence.case.facts.is_stated)
+            .unwrap_or_default();
+        let text = format!("{text}; no {name} is expected{advice}");
         return Some(evidence.after_patience(since, outcome.because(text)));
     };
     let result = if holding.is_open(state) { &format!("had its {name}") } else { "was closed" };

@@ -30,8 +30,10 @@ use crate::verdict::Verdict;
 /// Names a folder that gets the judge's input of each run, for `judge/tests/saved.rs`.
 const CASES_VARIABLE: &str = "OUTCRY_CERTIFY_CASES";
 
-/// A whole run, with the price moves at its end.
+/// A whole run, with the price moves or the fill at its end.
 pub(super) struct FinalMoves {
+    /// Those that judge the whole run.
+    pub(super) checks: Vec<Check>,
     pub(super) record: Vec<Entry>,
     pub(super) orders: Orders,
     pub(super) conditional_orders: ConditionalOrders,
@@ -73,15 +75,15 @@ pub(super) struct FinishedRun {
 impl FinalMoves {
     /// Updates the findings of the run before the moves. A failure stands.
     fn judge(&self, before: Case<'_>, findings: &mut [(Check, Finding)]) {
-        let FinalMoves { record, orders, conditional_orders, trace, exits } = self;
+        let FinalMoves { checks, record, orders, conditional_orders, trace, exits } = self;
         let case = Case { record, orders, conditional_orders, trace, now: trace.end, ..before };
-        let mut later = judge(case, &Check::AFTER_FINAL_MOVES);
+        let mut later = judge(case, checks);
         // A bot may be meant to stop after such a loss.
         if let Some((_, status)) = exits.first()
             && !before.facts.restarts
         {
             let text = format!(
-                "the bot ended after a final price move ({status}); if that is intended, add --restarts"
+                "the bot ended after a final price move or fill ({status}); if that is intended, add --restarts"
             );
             later.push((Check::Exit, Outcome::Unclear.because(text)));
         }
@@ -214,7 +216,7 @@ impl FinishedRun {
             exits: &facts.exits,
             started: self.started,
         };
-        if let Some(FinalMoves { record, orders, conditional_orders, exits, trace }) =
+        if let Some(FinalMoves { record, orders, conditional_orders, exits, trace, .. }) =
             &self.final_moves
         {
             history = timeline::History { record, orders, conditional_orders, exits, ..history };

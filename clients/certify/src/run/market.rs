@@ -24,10 +24,10 @@ const MILLION: i64 = 1_000_000;
 /// The best bid and ask are this far from a price that wanders within `WANDER` of the middle.
 const HALF_SPREAD: i64 = 20;
 const WANDER: i64 = 150;
-/// The fixed levels of each side. The last one keeps the book from ever being empty.
+/// The fixed levels of each side.
 const LEVELS: [i64; 21] = [
     200, 300, 400, 500, 600, 700, 800, 900, 1_000, 1_200, 1_400, 1_600, 1_800, 2_000, 2_500, 3_000,
-    4_000, 5_000, 7_500, 10_000, 400_000,
+    4_000, 5_000, 7_500, 10_000, 12_500,
 ];
 /// In the quote asset: the value of the best level and its growth per level, and the value of a trade.
 const LEVEL_VALUE: u64 = 2_000;
@@ -196,9 +196,24 @@ impl Market {
         let quantity = (share < WHOLE)
             .then(|| self.instrument.on_step(share_of(remaining, share)).to_string());
         let body = json!({ "account": TAKER, "quantity": quantity });
+        self.add_level_behind(order)?;
         // It is rejected if the bot has just canceled the order. The caller sees that nothing was filled.
         let _ = exchange.admin("POST", &format!("orders/{}/fill", order.id), &body);
         self.renew(order.is_buy)
+    }
+
+    /// The fill of an order beyond the last level must not empty the book. The next renewal removes this level.
+    fn add_level_behind(&mut self, order: &Order) -> Result<()> {
+        let Instrument { price: middle, tick, is_recorded, .. } = self.instrument;
+        let price = order.current_price();
+        let distance = price.0.abs_diff(middle.0);
+        if is_recorded || distance < middle.0 / 100 || price <= tick {
+            return Ok(());
+        }
+        let behind = Price(if order.is_buy { price.0 - tick.0 } else { price.0 + tick.0 });
+        let (id, place) = self.make(order.is_buy, behind, self.instrument.worth(LEVEL_VALUE));
+        self.resting[usize::from(order.is_buy)].push(id);
+        self.socket.batch(vec![place]).map(drop)
     }
 
     /// Leaves only a share of what the bot's market order wants to buy, until that is taken.

@@ -202,7 +202,7 @@ impl Setup {
         self.exchange.remove_rule(name)
     }
 
-    fn is_resting(&self, order: &Order) -> bool {
+    pub(super) fn is_resting(&self, order: &Order) -> bool {
         order.rests
             && order.closed.is_none()
             && order.status != "PENDING_NEW"

@@ -391,9 +391,10 @@ impl<'a> Trial<'a> {
         let conditional_orders = observer.conditional_orders.clone();
         let facts = facts.clone();
         let mut final_moves = None;
-        if self.needs_final_moves() {
-            self.make_final_moves()?;
+        let checks = self.take_final_steps()?;
+        if !checks.is_empty() {
             final_moves = Some(FinalMoves {
+                checks,
                 trace: self.setup.trace(),
                 record: self.setup.observer.record,
                 orders: self.setup.observer.orders,
