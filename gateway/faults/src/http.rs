@@ -174,6 +174,7 @@ fn decide(
         // The API rejects parameters that cannot be parsed.
         _ => params = Params::of_rest(query, body.unwrap_or_default()).unwrap_or_default(),
     }
+    params.set_api(table_of(path).scope);
     let key = parts.headers.get(KEY_HEADER).and_then(|it| ApiKey::new(it.to_str().ok()?).ok());
     let route = Some((parts.method.as_str(), shown_path.as_str()));
     let core = faults.state.gateway.orders(peer.placement.order_thread);

@@ -22,6 +22,7 @@ use crate::injected::Injected;
 use crate::latency::Arrival;
 use crate::rewrite::{add_unknown_fields, shift_server_time};
 use crate::rule::describe;
+use crate::rule::target::batch_orders;
 use crate::rule::target::is_public;
 use crate::rule::types::{Action, Cut, Executed, Via};
 use crate::rule_set::{Allows, Kind, Plan, Subject};
@@ -121,7 +122,9 @@ impl Incoming<'_> {
         }
         let mut symbols = params.list("symbols").ok().flatten().unwrap_or_default();
         symbols.extend(params.get("symbol").map(str::to_owned));
-        symbols.extend(batch_symbols(params));
+        symbols.extend(
+            batch_orders(params).iter().filter_map(|order| order.get("symbol")).map(str::to_owned),
+        );
         let changes_orders = method.is_some_and(|method| method.kind().changes_orders());
         let is_about_orders = changes_orders || label == Method::OrderStatus.label();
         let kind = match label {
@@ -370,13 +373,6 @@ impl Request {
             rule.or(self.plan.rule()).into_iter().for_each(|it| json.text_field("rule", it));
         });
     }
-}
-
-/// Returns the symbols of the orders in a futures batch.
-fn batch_symbols(params: &Params<'_>) -> Vec<String> {
-    let batch = params.get("batchOrders").and_then(|it| serde_json::from_str::<Value>(it).ok());
-    let orders = batch.iter().filter_map(Value::as_array).flatten();
-    orders.filter_map(|it| it["symbol"].as_str().map(str::to_owned)).collect()
 }
 
 fn real_field<E>(json: &mut Json, real: Option<&Real<E>>) {

@@ -146,8 +146,9 @@ impl SocketInterceptor {
         let is_object = text.trim_ascii_start().starts_with('{');
         let frame: RequestFrame<'_> = serde_json::from_str(text).ok().filter(|_| is_object)?;
         let id = Some(frame.id.map_or("null", RawValue::get)).filter(|it| is_valid_id(it))?;
-        let params = frame.params.map_or(Ok(Params::default()), Params::of_json).ok()?;
+        let mut params = frame.params.map_or(Ok(Params::default()), Params::of_json).ok()?;
         let table = if self.connection.client.is_of_futures() { &FUTURES } else { &SPOT };
+        params.set_api(table.scope);
         let name = table.without_version(&frame.method);
         let method = table.of_name(name).map(|endpoint| endpoint.method);
         let key = params.get("apiKey").map_or(session, |key| ApiKey::new(key).ok());

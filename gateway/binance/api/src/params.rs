@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use gateway_core::error::ApiError;
+use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
 use gateway_core::wire::http::decode;
 use json_scan::{JsonScanner, ParseError};
@@ -44,6 +45,8 @@ pub struct Params<'a> {
     other_bits: u64,
     /// They are from standard FIX, whose client order ids may have more characters than Binance allows.
     pub is_of_standard_fix: bool,
+    /// They are for futures, where the letter case of a name does not matter.
+    ignores_case: bool,
 }
 
 /// Numbers the names that most orders and cancels have. For a literal name this is done at compile time, so finding its
@@ -144,9 +147,33 @@ impl<'a> Params<'a> {
             value: own(&it.value),
             is_null: it.is_null,
         };
-        let Params { excess, usual_entries, other_bits, is_of_standard_fix, .. } = *self;
-        let entries = self.entries.iter().map(entry).collect();
-        Params { entries, excess, usual_entries, other_bits, is_of_standard_fix }
+        Params { entries: self.entries.iter().map(entry).collect(), ..*self }
+    }
+
+    /// Lets the getters match names as this API does. The names stay as they were signed.
+    #[inline]
+    pub fn set_api(&mut self, scope: LimitScope) {
+        self.ignores_case = scope == LimitScope::Futures;
+    }
+
+    /// Parses one order of a futures batch.
+    pub fn of_batch_item(json: &'a RawValue) -> Result<Params<'a>, ApiError> {
+        let params = Params { ignores_case: true, ..Params::of_json(json)? };
+        params.check_spellings()?;
+        Ok(params)
+    }
+
+    /// Errors: two spellings of one name have different values, of which one would be dropped.
+    pub(crate) fn check_spellings(&self) -> Result<(), ApiError> {
+        for (index, (name, value)) in self.pairs().enumerate() {
+            let mut earlier = self.entries[..index].iter();
+            if earlier.any(|other| {
+                other.name.eq_ignore_ascii_case(name) && !other.value.eq_ignore_ascii_case(value)
+            }) {
+                return Err(ApiError::new(-1101, DUPLICATE));
+            }
+        }
+        Ok(())
     }
 
     /// Errors: the index of the entry that has this name already.
@@ -224,8 +251,17 @@ impl<'a> Params<'a> {
     /// Returns the value of a parameter. An empty string and null count as not sent.
     #[inline(always)]
     pub fn get(&self, name: &str) -> Option<&str> {
-        let entry = self.entries.get(self.position_by(usual_number(name), name)?)?;
+        let entry = match self.position_by(usual_number(name), name) {
+            Some(position) => self.entries.get(position)?,
+            None if self.ignores_case => self.in_other_case(name)?,
+            None => return None,
+        };
         (!entry.is_null && !entry.value.is_empty()).then_some(&entry.value)
+    }
+
+    #[inline(never)]
+    fn in_other_case(&self, name: &str) -> Option<&Param<'a>> {
+        self.entries.iter().find(|entry| entry.name.eq_ignore_ascii_case(name))
     }
 
     #[inline]

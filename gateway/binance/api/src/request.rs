@@ -116,7 +116,10 @@ impl Request<'_> {
         }
         match self.scope {
             LimitScope::Spot => check_names(self.endpoint, self.params, self.is_socket)?,
-            LimitScope::Futures => check_mandatory(self.endpoint, self.params)?,
+            LimitScope::Futures => {
+                self.params.check_spellings()?;
+                check_mandatory(self.endpoint, self.params)?;
+            }
         }
         let (caller, deadline) = match self.endpoint.security {
             Security::None => (None, Stamp::NEVER),

@@ -99,7 +99,10 @@ impl RestRequest<'_> {
         }
         match self.api.table.of_rest(self.method.as_str(), self.path) {
             Some(Ok(endpoint)) => match Params::of_rest(self.query, body) {
-                Ok(params) => self.run(gateway, endpoint, &params, body).await,
+                Ok(mut params) => {
+                    params.set_api(self.api.table.scope);
+                    self.run(gateway, endpoint, &params, body).await
+                }
                 Err(error) => self.reject_early(gateway, error),
             },
             Some(Err(())) => self.reject_early(gateway, not_supported()),

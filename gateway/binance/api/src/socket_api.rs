@@ -41,7 +41,7 @@ use crate::reply::{self, ApiResponse, Reply, SbeReply, socket_response};
 use crate::request::{
     Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
 };
-use crate::socket_frame::{Frame, checked_id, parse_frame, unreadable};
+use crate::socket_frame::{Frame, checked_id, parse_frame};
 use crate::subscriptions::{Subscription, UserSubscriptions};
 use crate::usual_order::{UsualCall, UsualOrder};
 use crate::{clock, console, query};
@@ -186,11 +186,12 @@ fn read(
                 session.record_validity(Some(Fault::Invalid));
             }
             Ok(Some(Message::Ping(_))) => session.record_validity(Some(Fault::Invalid)),
-            Ok(Some(Message::Binary(_))) => session.reject(&mut core, "null", unreadable()),
             Ok(Some(Message::Close)) => return Err(None),
             Ok(None) => progress = ReadProgress::All,
-            // Not a valid WebSocket frame, or above the size limit.
-            Err(InvalidFrame) => return Err(Some(Close::Unreadable)),
+            // Not a valid text frame, or above the size limit.
+            Ok(Some(Message::Binary(_))) | Err(InvalidFrame) => {
+                return Err(Some(Close::Unreadable));
+            }
         }
         if session.end.is_some() {
             return Err(session.end);
@@ -433,7 +434,7 @@ impl Session<'_> {
             Ok(id) => id,
             Err(error) => return self.reject(core, "null", error),
         };
-        let params = match frame.params {
+        let mut params = match frame.params {
             Ok(params) => params,
             // Its parameters are a list.
             Err(error) if matches!(frame.method.as_deref(), Some("SUBSCRIBE" | "UNSUBSCRIBE")) => {
@@ -441,6 +442,7 @@ impl Session<'_> {
             }
             Err(error) => return self.reject(core, id, error),
         };
+        params.set_api(self.api.table.scope);
         let with_limits = match params.boolean("returnRateLimits") {
             Ok(requested) => requested.unwrap_or(self.connect_params.return_rate_limits),
             Err(error) => return self.reject(core, id, error),

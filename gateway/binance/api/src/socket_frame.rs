@@ -50,7 +50,7 @@ pub fn parse_any_frame(text: &str) -> Result<Frame<'_>, ApiError> {
     Ok(Frame { id: frame.id.map(RawValue::get), method: frame.method, params })
 }
 
-pub(crate) fn unreadable() -> ApiError {
+fn unreadable() -> ApiError {
     ApiError::new(-1135, "Invalid JSON Request")
 }
 

@@ -165,7 +165,7 @@ fn batch(
 fn batch_of_orders(state: &OrderState, call: &Call<'_>, build: OrderAction) -> ActionsResult {
     let too_many = ApiError::new(-4082, "Invalid number of batch place orders.");
     batch(call.params, "batchOrders", (BATCH_ORDERS_MAX, too_many), &|item| {
-        let params = Params::of_json(item).map_err(|_| ApiError::invalid("batchOrders"))?;
+        let params = Params::of_batch_item(item).map_err(|_| ApiError::invalid("batchOrders"))?;
         let is_json_false = || {
             let order = serde_json::from_str::<serde_json::Value>(item.get());
             order.is_ok_and(|order| order["reduceOnly"] == false)
@@ -190,16 +190,13 @@ pub(crate) fn modify_batch(state: &OrderState, call: &Call<'_>) -> ActionsResult
 
 pub(crate) fn cancel_batch(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     read::contract(&state.market, call.params)?;
-    // ccxt writes these names in lower case.
-    let sent = |name: &str| {
-        call.params.pairs().map(|(sent, _)| sent).find(|sent| sent.eq_ignore_ascii_case(name))
-    };
-    let (list, id_name) = match (sent("orderIdList"), sent("origClientOrderIdList")) {
-        (Some(list), None) => (list, "orderId"),
-        (None, Some(list)) => (list, "origClientOrderId"),
-        (None, None) => return Err(ApiError::either("orderIdList", "origClientOrderIdList")),
-        (Some(_), Some(_)) => return Err(ApiError::bad_combination()),
-    };
+    let (list, id_name) =
+        match ["orderIdList", "origClientOrderIdList"].map(|name| call.params.has(name)) {
+            [true, false] => ("orderIdList", "orderId"),
+            [false, true] => ("origClientOrderIdList", "origClientOrderId"),
+            [false, false] => return Err(ApiError::either("orderIdList", "origClientOrderIdList")),
+            [true, true] => return Err(ApiError::bad_combination()),
+        };
     let too_many = ApiError::new(-4032, "Exceed maximum cancel order size.");
     batch(call.params, list, (BATCH_CANCELS_MAX, too_many), &|item| {
         let mut params = Params::default();

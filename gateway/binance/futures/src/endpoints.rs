@@ -176,7 +176,7 @@ const ORDERS: &[Endpoint] = &[
     signed(Method::CancelAllAlgoOrders, (SYMBOL, NONE), weight::<1>,
         Command(&ActionHandler(commands::cancel_all_algos))),
     signed(Method::MyTrades,
-        (SYMBOL, &["orderId", "fromId", "startTime", "endTime", "limit"]), weight::<5>, Query(orders::trades)),
+        (NONE, &["symbol", "orderId", "fromId", "startTime", "endTime", "limit"]), weight::<5>, Query(orders::trades)),
 ];
 
 #[rustfmt::skip]

@@ -142,18 +142,29 @@ pub(crate) fn all_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
 
 pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
     let (params, account) = (call.params, read::account(views, call)?);
-    let (instrument, contract) = read::contract(&views.market, params)?;
+    // Each contract counts its trades for itself.
+    if params.has("fromId") {
+        params.required("symbol")?;
+    }
+    let contracts = read::contracts(views, params)?;
     if params.has("fromId") && (params.has("startTime") || params.has("endTime")) {
         return Err(ApiError::bad_combination());
     }
     let (page, order) = (read::week_page(call, "fromId")?, params.integer("orderId")?);
-    let fills = account.on(instrument.id).into_iter().flat_map(|it| it.contract_fills());
-    let fills = fills.filter(|(fill, _)| {
-        order.is_none_or(|order| fill.order.0 == order) && page.holds(fill.trade.0, fill.stamp)
-    });
-    let asset = contract.definition.margin_asset.as_str();
-    let fills = bounded(fills, page.is_from_start, page.limit);
-    Ok(Json::objects(call.unit, fills, |json, (fill, result)| {
+    let mut fills = Vec::new();
+    for (instrument, contract) in contracts {
+        let all =
+            account.on(instrument.id).into_iter().flat_map(|activity| activity.contract_fills());
+        let selected = all.filter(|(fill, _)| {
+            order.is_none_or(|order| fill.order.0 == order) && page.holds(fill.trade.0, fill.stamp)
+        });
+        let selected = selected.map(|(fill, result)| (fill, result, contract));
+        fills.extend(bounded(selected, page.is_from_start, page.limit));
+    }
+    fills.sort_by_key(|(fill, ..)| fill.stamp);
+    let fills = bounded(fills.into_iter(), page.is_from_start, page.limit);
+    Ok(Json::objects(call.unit, fills, |json, (fill, result, contract)| {
+        let asset = contract.definition.margin_asset.as_str();
         json.text_field("symbol", contract.symbol());
         json.number_field("id", fill.trade.0);
         json.number_field("orderId", fill.order.0);

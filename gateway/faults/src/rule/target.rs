@@ -281,9 +281,16 @@ pub(crate) fn opens_position(label: &str, params: &Params<'_>) -> bool {
             || is("closePosition", "true")
             || is("positionSide", if is("side", "SELL") { "LONG" } else { "SHORT" })
     };
-    let Some(batch) = params.get("batchOrders").map(|it| it.replace(QUOTE_SUBSTITUTE, "\"")) else {
+    if !params.has("batchOrders") {
         return !reduces(params);
-    };
+    }
+    batch_orders(params).iter().any(|order| !reduces(order))
+}
+
+/// Returns the orders in a futures batch.
+pub(crate) fn batch_orders(params: &Params<'_>) -> Vec<Params<'static>> {
+    let Some(batch) = params.get("batchOrders") else { return Vec::new() };
+    let batch = batch.replace(QUOTE_SUBSTITUTE, "\"");
     let orders: Vec<&RawValue> = serde_json::from_str(&batch).unwrap_or_default();
-    orders.into_iter().flat_map(Params::of_json).any(|it| !reduces(&it))
+    orders.into_iter().flat_map(Params::of_batch_item).map(|order| order.to_owned()).collect()
 }

@@ -46,6 +46,10 @@ fn bad_futures_requests_get_binances_codes_and_change_nothing() {
         (-1116, format!("{order} type=LIMIT_MAKER")),
         (-1106, format!("{order} type=MARKET timeInForce=")),
         (-1106, format!("{order} positionSide=LONG reduceOnly=true")),
+        (-2022, format!("{order} reduceonly=true")),
+        (-1101, format!("{order} reduceOnly=false reduceonly=true")),
+        (-2013, "GET order SYMBOL=LTCUSDT orderid=7".to_owned()),
+        (-1102, "GET userTrades fromId=1".to_owned()),
         (-1111, format!("{order} quantity=1.0001")),
         (-4003, format!("{order} quantity=-1")),
         (-4005, format!("{order} quantity=90000000000")),
@@ -72,6 +76,13 @@ fn bad_futures_requests_get_binances_codes_and_change_nothing() {
     for (code, request) in cases {
         assert_eq!(send(&mut trader, &request).rejection(), (400, code), "{request}");
     }
+    let batch = json!([{ "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeinforce": "GTC", "quantity": 1,
+                         "price": "99", "reduceonly": "true" }]);
+    assert_eq!(
+        send(&mut trader, &format!("POST batchOrders batchOrders={batch}")).ok()[0]["code"],
+        -2022
+    );
+    assert_eq!(send(&mut trader, "GET userTrades").ok(), json!([]));
     send(&mut trader, &format!("POST order/test {BID} unknown=1")).ok();
     assert_eq!(trader.get("/fapi/v2/account", &[]), before);
     assert_eq!(send(&mut trader, "GET allOrders symbol=LTCUSDT").ok(), json!([]));

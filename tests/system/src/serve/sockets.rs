@@ -60,9 +60,9 @@ fn the_websocket_api_responds_to_any_input() {
         r#"{"apiKey":"x","signature":"x","timestamp":"#.to_owned() + &now_ms().to_string();
     let logon = format!("{{\"id\":13,\"method\":\"session.logon\",\"params\":{unknown}}}}}");
     check(&logon, json!(13), -2015);
-    socket.try_send(Message::binary(vec![0, 159, 146, 150])).unwrap();
-    assert_eq!(socket.next()["error"]["code"], -1135);
     socket.ok("ping", &json!({}));
+    socket.try_send(Message::binary(vec![0, 159, 146, 150])).unwrap();
+    assert_eq!(socket.until_closed().1, 1003);
     trades_over_it(&server);
     too_long_is_the_end(&server);
     the_upgrade_request_is_case_insensitive(&server);
