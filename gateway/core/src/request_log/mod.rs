@@ -2,6 +2,7 @@
 //! (docs/guides/watch-a-bot.md). The web UI, outcry's own commands and unlimited keys are left out.
 
 mod advice;
+mod differences;
 mod fills;
 pub mod flags;
 mod history;
@@ -77,6 +78,8 @@ pub struct LoggedRequest {
     symbol: Option<String>,
     /// Set for a request for the candles of a recording.
     candles: Option<Wanted>,
+    /// They count if the request succeeds.
+    differences: Vec<Problem>,
     /// The exchange's time.
     received: Stamp,
 }
@@ -150,6 +153,9 @@ impl RequestLog {
                 received.method,
                 Some(Method::Klines | Method::UiKlines | Method::ContinuousKlines)
             );
+        let differences = received.method.map(|method| {
+            differences::of_request(method, received.is_futures, key.map(|key| key.kind), &params)
+        });
         Some(Box::new(LoggedRequest {
             log: Arc::clone(self),
             entry: Entry {
@@ -162,6 +168,7 @@ impl RequestLog {
             account: account.map(|account| account.id),
             symbol: symbol.map(|(_, symbol)| shown(symbol, NAME_LENGTH_MAX)),
             candles: is_for_candles.then(|| Wanted::of(&params)).flatten(),
+            differences: differences.unwrap_or_default(),
             received: now,
         }))
     }
@@ -176,6 +183,8 @@ impl RequestLog {
             let problem = self.stream_problem(&entry.request, is_futures, silence);
             entry.response = format!("subscribed, but it can never send: {}", problem.advice);
             entry.is_silent = true;
+            state.problems.count(problem, 1);
+        } else if let Some(problem) = differences::of_spot_stream(name).filter(|_| !is_futures) {
             state.problems.count(problem, 1);
         }
         state.add(entry);
@@ -279,6 +288,9 @@ impl LoggedRequest {
                     shown(if is_secret { HIDDEN } else { body }, RESPONSE_LENGTH_MAX);
                 if let Some(problem) = self.candles.and_then(|wanted| wanted.problem(body)) {
                     state.problems.count(problem, 1);
+                }
+                for problem in self.differences {
+                    state.problems.count(shown_problem(problem), 1);
                 }
                 if kind == Some(Kind::Cancel) {
                     state.problems.forget(advice::LATE_CANCEL);

@@ -82,3 +82,18 @@ fn a_wrong_command_line_gets_the_right_one() {
         assert_has(&String::from_utf8_lossy(&output.stderr), &["`--` is missing"]);
     }
 }
+
+#[test]
+fn what_binance_would_reject_is_listed_although_it_succeeds() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
+    let mut trader = server.trader("demo-a");
+    trader.get("/api/v3/myLatency", &[]);
+    trader.get("/fapi/v1/openOrders", &[("reduce_only", "true")]);
+    server.logged_on(&server.key("demo-a", &["TRADE", "USER_DATA"]));
+    let problems = server.admin("GET", "problems", &Value::Null).ok().to_string();
+    assert_has(
+        &problems,
+        &["rejects the request myLatency", "write reduceOnly", "session.logon with an HMAC key"],
+    );
+}
