@@ -178,6 +178,13 @@ impl Venue for Bitget {
         "Bitget has no other hosts: follow binance or binance-us"
     }
 
+    fn is_temporary_error(&self, body: &[u8]) -> bool {
+        // Bitget's own releases cause these.
+        const CODES: [&str; 4] = ["40015", "40725", "40808", "45001"];
+        let error = serde_json::from_slice::<serde_json::Value>(body);
+        error.is_ok_and(|error| CODES.iter().any(|code| error["code"] == *code))
+    }
+
     fn newer_api_advice(&self) -> Option<&'static str> {
         (self.version == Version::V2 && self.name != GENERATED_B).then_some(
             "if Bitget has ended its API v2, set feed.bitget_version or --bitget-version to v3",

@@ -34,6 +34,11 @@ pub trait Venue: fmt::Debug + Send + Sync {
     /// What a user can do whose country the venue does not serve, besides using a proxy.
     fn regional_alternative(&self) -> &'static str;
 
+    /// Whether the body of a rejection has a code after which the venue asks for a retry.
+    fn is_temporary_error(&self, _body: &[u8]) -> bool {
+        false
+    }
+
     /// How to select a newer version of the venue's API, if the venue may end this one.
     fn newer_api_advice(&self) -> Option<&'static str> {
         None

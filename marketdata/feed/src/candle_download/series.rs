@@ -28,6 +28,8 @@ pub(super) struct Series {
     pub(super) is_unavailable: bool,
     pub(super) is_in_flight: bool,
     has_oldest: bool,
+    /// Whether the venue has rejected the last request.
+    was_rejected: bool,
     pages: usize,
     failures: u32,
     retry_at: Stamp,
@@ -44,6 +46,7 @@ impl Series {
             is_unavailable: false,
             is_in_flight: false,
             has_oldest: false,
+            was_rejected: false,
             pages: 0,
             failures: 0,
             retry_at: Stamp(0),
@@ -97,6 +100,7 @@ impl Series {
         let invalid = page.rows - aligned.len();
         self.bars.extend(aligned.into_iter().map(|bar| (bar.open_stamp, bar)));
         self.failures = 0;
+        self.was_rejected = false;
         if !is_refresh {
             self.pages += 1;
             // A venue may leave out the candle at `endTime`.
@@ -122,12 +126,21 @@ impl Series {
     pub(super) fn fail(&mut self, error: PageError, is_older: bool, now: Stamp) -> Option<String> {
         let interval = self.interval;
         let was_failing = self.is_failing();
+        let was_rejected = std::mem::take(&mut self.was_rejected);
         let cause = match error {
-            // A venue may reject a time before its oldest candle.
-            PageError::Rejected(_) if is_older => {
+            // A venue may reject a time before its oldest candle. It then does so again.
+            PageError::Rejected(cause) if is_older && was_rejected => {
                 self.has_oldest = true;
                 self.failures = 0;
-                return None;
+                let count = self.bars.len();
+                return Some(format!(
+                    "the history has only the last {count} candles of {interval}: {cause}"
+                ));
+            }
+            PageError::Rejected(cause) if is_older => {
+                self.was_rejected = true;
+                self.failures += 1;
+                cause
             }
             // Minutes cannot be built from anything else, so they are retried.
             PageError::Rejected(cause)

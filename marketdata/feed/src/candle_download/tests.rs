@@ -150,3 +150,24 @@ fn what_has_become_outdated_is_requested_again_once_the_mirror_follows() {
         assert!(harness.download.is_complete(0));
     }
 }
+
+#[test]
+fn the_rejection_of_an_older_page_ends_a_history_only_if_it_repeats() {
+    for is_repeated in [false, true] {
+        let mut harness = Harness::new(&Binance::spot(), 1);
+        harness.fault = |interval, page| {
+            if interval == Interval::Minutes1 && page.bars[0].open_stamp.0 < 20_000 * DAY_NS {
+                return Err(PageError::Rejected("HTTP 400".to_owned()));
+            }
+            Ok(page)
+        };
+        harness.run();
+        if !is_repeated {
+            harness.fault = |_, page| Ok(page);
+        }
+        harness.now.0 += SECOND_NS;
+        assert!(harness.run().contains(&Interval::Minutes1));
+        assert!(harness.missing[0].before.is_empty());
+        assert_eq!(harness.warnings.concat().contains("candles of 1m: HTTP 400"), is_repeated);
+    }
+}

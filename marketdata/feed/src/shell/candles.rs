@@ -15,6 +15,7 @@ use super::rest::{BlockedHosts, RestClient};
 use crate::candle_download::CandleDownload;
 use crate::candles::{Page, PageError, parse};
 use crate::update::Listing;
+use crate::venue::Venue;
 
 /// A symbol takes about 28 requests, and a distant venue a quarter of a second for each.
 const REQUESTS_MAX: usize = 16;
@@ -94,7 +95,7 @@ async fn download_market(
         tokio::select! {
             Some((request, response)) = in_flight.next() => {
                 let listing = first + request.symbol;
-                let page = page_of(&request.url, response, listings[listing].multiplier);
+                let page = page_of(&*market.venue, &request.url, response, listings[listing].multiplier);
                 if let Some(warning) = download.handle_response(&request, page, Stamp(now_ns())) {
                     listener.warn(listing, &warning);
                 }
@@ -105,6 +106,7 @@ async fn download_market(
 }
 
 fn page_of(
+    venue: &dyn Venue,
     url: &str,
     response: Result<Response, Error>,
     multiplier: u64,
@@ -114,6 +116,7 @@ fn page_of(
     match response.status {
         200 => parse(&response.body, multiplier)
             .map_err(|cause| PageError::Lasting(format!("{url}: {cause}"))),
+        400 if venue.is_temporary_error(&response.body) => Err(PageError::Temporary(cause)),
         400 => Err(PageError::Rejected(cause)),
         408 | 429 | 500.. if response.retry_after_s <= Some(RETRY_AFTER_MAX_S) => {
             Err(PageError::Temporary(cause))

@@ -11,6 +11,7 @@ use hyper::body::Bytes;
 use protocol::Price;
 
 use super::clock::now_ns;
+use super::http::Response;
 use super::listener::{Failure, SharedListener};
 use super::net::Net;
 use super::options::{FeedOptions, Market};
@@ -26,6 +27,7 @@ const PRICE_MIN: Price = Price(10_000);
 const EXPENSIVE_QUOTES: [&str; 4] = ["BTC", "ETH", "BNB", "SOL"];
 /// The maximum number of characters of a venue's text that an error quotes.
 const QUOTED_CHARACTERS_MAX: usize = 160;
+const RETRY_PAUSES_MS: [u64; 4] = [250, 500, 1_000, 2_000];
 
 /// The most symbols in one request for descriptions.
 const SYMBOLS_PER_REQUEST: usize = 100;
@@ -198,13 +200,24 @@ impl<'a> MetadataClient<'a> {
     }
 
     async fn get(&self, (url, weight): &(String, u32)) -> Result<Bytes, String> {
-        let response = self.rest.get(url, *weight).await;
+        let is_temporary = |response: &Response| {
+            response.status != 200 && self.venue.is_temporary_error(&response.body)
+        };
+        let mut response = self.rest.get(url, *weight).await;
+        for pause_ms in RETRY_PAUSES_MS {
+            if !response.as_ref().is_ok_and(is_temporary) {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+            response = self.rest.get(url, *weight).await;
+        }
         let response = response
             .map_err(|error| format!("{url}: {error}; check the address and the network"))?;
         self.received_bytes.update(|it| it + response.body.len() as u64);
         let regional = regional_advice(self.venue, response.status);
         let advice = match response.status {
             200 => return Ok(response.body),
+            _ if is_temporary(&response) => "try again later",
             400 => "write the symbol as the venue does",
             418 | 429 | 500.. => "try again later",
             _ => regional.as_deref().unwrap_or("check the address"),
