@@ -15,11 +15,9 @@ use replication::{Clock, SystemClock};
 use store::segment::LogKind;
 use store::{Disk, SnapshotFacts};
 
-/// In the data folder: the old logs, as a data folder of their own.
-const OLD_NAME: &str = "before-repair";
-
 pub fn repair_clock(data: &Path, out: &mut dyn Write) -> Result<()> {
-    let (now, old) = (Stamp(SystemClock::default().read().wall), data.join(OLD_NAME));
+    let (now, old) =
+        (Stamp(SystemClock::default().read().wall), data.join(node::BEFORE_REPAIR_NAME));
     let in_cluster = NodeFile::read(&Disk, data)?.in_cluster;
     let set_back = |folder: &Folder| {
         let (facts, engine) = last_state(folder)?;
@@ -47,7 +45,7 @@ pub fn repair_clock(data: &Path, out: &mut dyn Write) -> Result<()> {
         let parts = [Vec::new(), accounts, Vec::new(), Vec::new(), fix_sessions];
         SavedViews::write(new, facts, parts, &venue, None)
     };
-    node::restart_from_snapshot((data, &old), set_back, add_views)?;
+    node::restart_from_snapshot(data, set_back, add_views)?;
     writeln!(out, "log time is set back; balances, orders and each account's trades are kept")?;
     writeln!(out, "public trades and candles begin anew; the old logs are in {}", old.display())?;
     if in_cluster {

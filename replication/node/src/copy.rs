@@ -5,12 +5,11 @@
 //! node, even if a cluster wrote the log.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use bus::SavedViews;
 use bus::{DataDir, NodeFile};
 use history_files::SavedFiles;
@@ -30,6 +29,7 @@ use tracing::warn;
 use crate::offline::Folder;
 use crate::pipeline::panics;
 use crate::seal::copy_key;
+use crate::swap::StagingFolder;
 
 /// Bytes of frames between two writes.
 const BATCH_BYTES: usize = 1 << 20;
@@ -82,40 +82,6 @@ pub(crate) fn copy_as(
     let sequence = fill(from, data, part, &new.0, identity)?;
     new.finish(into)?;
     Ok(sequence)
-}
-
-/// A hidden folder next to the destination. It is renamed when finished, and removed otherwise.
-pub(crate) struct StagingFolder(pub(crate) PathBuf);
-
-impl StagingFolder {
-    pub(crate) fn begin(destination: &Path) -> Result<StagingFolder> {
-        let destination = std::path::absolute(destination)?;
-        let Some(name) = destination.file_name() else {
-            bail!("{} has no name", destination.display())
-        };
-        let mut hidden = OsString::from(".");
-        hidden.push(name);
-        hidden.push(".unfinished");
-        let path = destination.with_file_name(hidden);
-        // Left over from a copy that was killed.
-        let _ = fs::remove_dir_all(&path);
-        Disk.create_directory(&path).with_context(|| format!("cannot make {}", path.display()))?;
-        Ok(StagingFolder(path))
-    }
-
-    pub(crate) fn finish(self, destination: &Path) -> Result<()> {
-        Disk.sync_directory(&self.0)?;
-        fs::rename(&self.0, destination)
-            .with_context(|| format!("cannot make {}", destination.display()))?;
-        Ok(Disk.sync_directory(self.0.parent().unwrap_or(Path::new("/")))?)
-    }
-}
-
-impl Drop for StagingFolder {
-    fn drop(&mut self) {
-        // After the rename this path no longer exists.
-        let _ = fs::remove_dir_all(&self.0);
-    }
 }
 
 /// Where the copies of both logs begin.

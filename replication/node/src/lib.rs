@@ -22,6 +22,7 @@ pub mod seal;
 mod shared;
 mod snapshot;
 mod standby;
+mod swap;
 pub mod venue;
 
 pub use bus::{DataDir, Fingerprint, LogMatch, NodeFile, runtime_folder};
@@ -60,3 +61,4 @@ pub use standby::links::{PreparedLinks, StandbyLinks};
 pub use standby::rejoin::{FormerPrimary, LOST_NAME, Rejoined, rejoin};
 pub use standby::role_file::leave_standby_role;
 pub use standby::site::{Site, StandbyConfig};
+pub use swap::BEFORE_REPAIR_NAME;

@@ -21,6 +21,7 @@ use store::{
 use crate::pipeline::frames::{apply_each, each_command};
 use crate::pipeline::hashing::EventsHash;
 use crate::pipeline::skips::Skips;
+use crate::swap::Swap;
 pub use unconfirmed::{Unconfirmed, UnconfirmedPolicy};
 
 /// A data folder, opened read-only.
@@ -51,6 +52,7 @@ impl Folder {
     }
 
     pub fn open_with(data: &Path, policy: UnconfirmedPolicy) -> Result<Folder> {
+        Swap::check_none_interrupted(data)?;
         let (data_dir, node) = DataDir::existing(data)?;
         let storage = Disk::shared();
         let snapshots = Snapshots::open(Arc::clone(&storage), &data_dir.snapshots, node.identity)?;

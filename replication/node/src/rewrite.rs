@@ -1,52 +1,48 @@
 //! Replaces the logs of a data folder on which no node is running.
-//!
-//! The new parts are built in a subfolder and then swapped with the old ones. An interruption loses nothing:
-//! repeating the call completes the swap.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Result, ensure};
 use bus::{DataDir, NodeFile};
 use engine::Engine;
 use store::segment::{Identity, LogKind, SEGMENT_BYTES};
-use store::{Disk, Durable, DurableFacts, Lock, SnapshotFacts, Snapshots, Storage};
+use store::{Disk, Durable, DurableFacts, Lock, SnapshotFacts, Snapshots};
 use tracing::info;
 
-use crate::copy::{CopyRange, StagingFolder, TERM, copy_as, create_log};
+use crate::copy::{CopyRange, TERM, copy_as, create_log};
 use crate::offline::Folder;
 use crate::snapshot::files::state;
+use crate::swap::{BEFORE_REPAIR_NAME, StagingFolder, Swap};
 
 /// Makes a folder that is in no cluster, such as a restored backup, the folder of this node. Every frame is
 /// tied to the node's number, so the logs are rewritten.
 pub fn renumber(data: &Path, node: u32) -> Result<()> {
-    let new = data.join("renumbered");
-    if !NodeFile::exists(data) && !new.exists() {
+    if !NodeFile::exists(data) {
         return Ok(());
     }
     let _lock = Lock::acquire_soon(data)?;
-    if !new.exists() {
+    Swap::RENUMBER.run(data, |new| {
         let file = NodeFile::read(&Disk, data)?;
         if file.in_cluster || file.identity.node == node {
             return Ok(());
         }
         info!("the logs of node {} are rewritten for node {node}", file.identity.node);
         let part = CopyRange { has_key: false, ..CopyRange::up_to(u64::MAX) };
-        copy_as(&Folder::open(data)?, data, part, &new, Identity { node, ..file.identity })?;
-    }
-    swap_parts(data, &new, &new.join("old"))
+        copy_as(&Folder::open(data)?, data, part, new, Identity { node, ..file.identity }).map(drop)
+    })
 }
 
 /// Starts empty logs after a snapshot that `make` derives from the folder, which then is in no cluster.
-/// The old parts move to the data folder `old`. `add_views` may add files to the new data folder that it
+/// The old parts move to [`BEFORE_REPAIR_NAME`]. `add_views` may add files to the new data folder that it
 /// is given.
 pub fn restart_from_snapshot(
-    (data, old): (&Path, &Path),
+    data: &Path,
     make: impl FnOnce(&Folder) -> Result<(SnapshotFacts, Engine)>,
     add_views: impl FnOnce(&Path, &SnapshotFacts, &Engine) -> Result<()>,
 ) -> Result<()> {
-    let (new, _lock) = (data.join("repaired"), Lock::acquire_soon(data)?);
-    if !new.exists() {
+    let _lock = Lock::acquire_soon(data)?;
+    Swap::REPAIR.run(data, |new| {
+        let old = data.join(BEFORE_REPAIR_NAME);
         let folder = Folder::open(data)?;
         let (facts, engine) = make(&folder)?;
         ensure!(
@@ -57,13 +53,12 @@ pub fn restart_from_snapshot(
         let (schema, state_hash, stamp) =
             (engine.state_schema(), engine.state_hash(), engine.now().0);
         let facts = SnapshotFacts { schema, state_hash, stamp, term: TERM, ..facts };
-        let staging = StagingFolder::begin(&new)?;
+        let staging = StagingFolder::begin(new)?;
         let file = NodeFile { memory_log: None, in_cluster: false, ..folder.node.clone() };
         fill(&staging.0, &file, &facts, &engine)?;
         add_views(&staging.0, &facts, &engine)?;
-        staging.finish(&new)?;
-    }
-    swap_parts(data, &new, old)
+        staging.finish(new)
+    })
 }
 
 fn fill(into: &Path, file: &NodeFile, facts: &SnapshotFacts, engine: &Engine) -> Result<()> {
@@ -77,23 +72,4 @@ fn fill(into: &Path, file: &NodeFile, facts: &SnapshotFacts, engine: &Engine) ->
     let durable = DurableFacts::at(identity, &facts.commands_tail(), &facts.events_tail());
     Durable::create(&Disk, &data_dir.durable, &durable)?;
     file.write(&Disk, into)
-}
-
-/// Swaps the parts. The node file is replaced last and is never absent, or a start would see a new folder.
-pub(crate) fn swap_parts(data: &Path, new: &Path, old: &Path) -> Result<()> {
-    Disk.create_directory(old)?;
-    for name in ["log", "snapshots", "views", "node"] {
-        let (current, replacement) = (data.join(name), new.join(name));
-        if replacement.exists() {
-            if current.is_dir() {
-                fs::rename(&current, old.join(name))?;
-            } else if current.exists() {
-                fs::copy(&current, old.join(name))?;
-            }
-            fs::rename(replacement, current)?;
-        }
-    }
-    Disk.sync_directory(old)?;
-    Disk.sync_directory(data)?;
-    Ok(fs::remove_dir_all(new)?)
 }

@@ -52,6 +52,20 @@ fn retention_waits_for_a_reader_until_it_is_too_far_behind() {
 }
 
 #[test]
+fn nothing_opens_a_folder_whose_log_has_just_been_moved_away() {
+    let folder = tempfile::tempdir().unwrap();
+    let data = folder.path().join("data");
+    trade(&mut open(folder.path(), Archive::Must, 0), 500);
+    fs::create_dir_all(data.join("unarchived/old")).unwrap();
+    fs::rename(data.join("log"), data.join("unarchived/old/log")).unwrap();
+    let start =
+        Lockstep::open(&small(3, u64::MAX), &on_disk(folder.path(), Durability::Async), None);
+    for error in [start.err(), Folder::open(&data).err()] {
+        assert!(format!("{:#}", error.unwrap()).contains("`outcry unarchive` was interrupted"));
+    }
+}
+
+#[test]
 fn the_archive_restores_the_complete_log() {
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");

@@ -25,6 +25,7 @@ pub(crate) struct OpenedFolder {
 /// Reads the node's file, or makes it in an empty folder; finds or makes the runtime folder.
 pub(crate) fn open(storage: &dyn Storage, options: &NodeOptions) -> Result<OpenedFolder> {
     let data = &options.data;
+    crate::swap::check_whole(data)?;
     storage.create_directory(data).with_context(|| format!("cannot make {}", data.display()))?;
     if storage.list(data)?.iter().any(|name| name == NODE_NAME) {
         let mut file = NodeFile::read(storage, data)?;

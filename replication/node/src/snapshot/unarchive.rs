@@ -12,24 +12,20 @@ use tracing::warn;
 
 use super::archive::unpack;
 use super::archived::{ArchivedFiles, Chain, read_snapshot};
-use crate::copy::{StagingFolder, append, create_log};
+use crate::copy::{append, create_log};
 use crate::offline::Folder;
-use crate::rewrite::swap_parts;
+use crate::swap::{StagingFolder, Swap};
 
 const KINDS: [LogKind; 2] = [LogKind::Events, LogKind::Commands];
 
 /// Restores the archived files of a folder on which no node is running, and passes each to `on_file`. Returns
 /// the command after which the log then begins. After an interruption, the next call completes the work.
 pub fn unarchive(data: &Path, on_file: &mut dyn FnMut(&Path)) -> Result<u64> {
-    let (archive, new) = (data.join("archive"), data.join("unarchived"));
+    let archive = data.join("archive");
     ensure!(archive.is_dir(), "there is no {}: `log.archive` makes one", archive.display());
     let (_lock, files) = (Lock::acquire_soon(data)?, ArchivedFiles::list(&archive)?);
-    if !new.exists() {
-        restore_segments(&Folder::open(data)?, &files, &new, on_file)?;
-    }
-    if new.exists() {
-        swap_parts(data, &new, &new.join("old"))?;
-    }
+    Swap::UNARCHIVE
+        .run(data, |new| restore_segments(&Folder::open(data)?, &files, new, on_file))?;
     let folder = Folder::open(data)?;
     let [events, commands] = KINDS.map(|kind| first_segment(&folder, kind));
     let begins_after = events?.tail().sequence.max(commands?.tail().sequence);

@@ -10,7 +10,6 @@ use store::{Disk, Lock};
 use tracing::warn;
 
 use super::links::{REDIAL_INTERVAL, credentials};
-use super::rejoin;
 use super::role_file::{self, RoleFile};
 use super::site::StandbyConfig;
 use crate::options::NodeOptions;
@@ -23,7 +22,7 @@ pub fn prepare_folder(
     may_wait: impl FnMut() -> Result<()>,
 ) -> Result<()> {
     let data = &options.data;
-    rejoin::check_not_interrupted(data)?;
+    crate::swap::check_whole(data)?;
     let has_role = RoleFile::read(data)?.is_some();
     let has_log = NodeFile::exists(data);
     if options.cluster_config.is_some() {

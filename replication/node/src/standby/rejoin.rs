@@ -25,10 +25,10 @@ use super::reboots;
 use super::role_file::RoleFile;
 use crate::offline::{Folder, UnconfirmedPolicy, load};
 use crate::seal::copy_key;
+use crate::swap::{REJOIN_STAGING, move_durably};
 
 pub const LOST_NAME: &str = "lost.json";
 const KEPT_PREFIX: &str = "before-rejoin";
-const STAGING: &str = "before-rejoin.new";
 /// Everything in a data folder that belongs to its log. The node file is moved last.
 const PARTS: [&str; 15] = [
     "log",
@@ -75,12 +75,12 @@ pub fn rejoin(
     addresses: &[String],
     describe_lost: impl FnOnce(&FormerPrimary) -> Result<String>,
 ) -> Result<Rejoined> {
-    let staging = data.join(STAGING);
+    let staging = data.join(REJOIN_STAGING);
     let has_log = NodeFile::exists(data);
     ensure!(has_log || RoleFile::read(data)?.is_some(), "{} is no data folder", data.display());
     let _lock = Lock::acquire_soon(data).context("stop the exchange first")?;
     if staging.join(LOST_NAME).exists() {
-        return move_aside(data, &staging).map(Rejoined::Moved);
+        return move_aside(&Disk, data, &staging).map(Rejoined::Moved);
     }
     if !has_log {
         return Ok(Rejoined::Unchanged);
@@ -113,9 +113,9 @@ pub fn rejoin(
     let may_be_behind = file.in_cluster && epochs.fence.is_none();
     let former = FormerPrimary { folder, last_common, complete_until, has_rebooted, may_be_behind };
     let lost = describe_lost(&former)?;
-    fs::create_dir_all(&staging)?;
+    Disk.create_directory(&staging)?;
     write_lost(&Disk, &staging, lost.as_bytes())?;
-    let kept = move_aside(data, &staging)?;
+    let kept = move_aside(&Disk, data, &staging)?;
     // The other nodes of a cluster could still elect a leader.
     if !is_standby && !file.in_cluster {
         primary.announce_end_of(epochs);
@@ -141,37 +141,27 @@ fn newest_state(data: &Path, file: &NodeFile) -> Result<Engine> {
     }
 }
 
-pub(super) fn check_not_interrupted(data: &Path) -> Result<()> {
-    ensure!(
-        !data.join(STAGING).exists(),
-        "`outcry standby rejoin` was interrupted in {}: run it again",
-        data.display()
-    );
-    Ok(())
-}
-
 fn write_lost(storage: &dyn Storage, folder: &Path, list: &[u8]) -> io::Result<()> {
     Replacement::of(&folder.join(LOST_NAME)).public().write(storage, list)
 }
 
-fn move_aside(data: &Path, staging: &Path) -> Result<PathBuf> {
-    RoleFile::new()?.write(&Disk, data)?;
+fn move_aside(disk: &dyn Storage, data: &Path, staging: &Path) -> Result<PathBuf> {
+    RoleFile::new()?.write(disk, data)?;
     if !staging.join("secret.key").exists() {
         copy_key(data, staging)?;
     }
-    write_lost(&Disk, data, &fs::read(staging.join(LOST_NAME))?)?;
+    write_lost(disk, data, &fs::read(staging.join(LOST_NAME))?)?;
     if NodeFile::exists(data) {
         bring_log_home(data)?;
     }
     for name in PARTS.into_iter().filter(|name| data.join(name).exists()) {
-        fs::rename(data.join(name), staging.join(name))
+        move_durably(disk, name, data, staging)
             .with_context(|| format!("cannot move {}", data.join(name).display()))?;
     }
-    Disk.sync_directory(staging)?;
     let mut names = (1..).map(|number| data.join(format!("{KEPT_PREFIX}-{number}")));
     let kept = names.find(|path| !path.exists()).context("no free name")?;
-    fs::rename(staging, &kept)?;
-    Disk.sync_directory(data)?;
+    disk.rename(staging, &kept)?;
+    disk.sync_directory(data)?;
     Ok(kept)
 }
 
@@ -184,9 +174,12 @@ fn bring_log_home(data: &Path) -> Result<()> {
     };
     for kind in [LogKind::Commands, LogKind::Events] {
         for number in segment::list(&Disk, &log, kind)? {
-            fs::copy(segment::path(&log, kind, number), segment::path(&durable, kind, number))?;
+            let copy = segment::path(&durable, kind, number);
+            fs::copy(segment::path(&log, kind, number), &copy)?;
+            fs::File::open(copy)?.sync_all()?;
         }
     }
+    Disk.sync_directory(&durable)?;
     NodeFile { memory_log: Some(std::path::absolute(&durable)?), ..file.clone() }
         .write(&Disk, data)?;
     Ok(fs::remove_dir_all(home)?)
@@ -309,6 +302,30 @@ fn search(folder: &Folder, primary: &mut Primary) -> Result<Option<LogPoint>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::swap::check_whole;
+    use crate::swap::tests::{FailingDisk, fill, has};
+
+    #[test]
+    fn no_node_starts_until_an_interrupted_move_is_repeated() {
+        let text = "cluster 7\nnode 1\nlog disk\nshared /memory\n";
+        for steps in 0.. {
+            let folder = tempfile::tempdir().unwrap();
+            let data = folder.path();
+            let staging = data.join(REJOIN_STAGING);
+            fill(data, text).unwrap();
+            fs::create_dir(&staging).unwrap();
+            write_lost(&Disk, &staging, b"[]").unwrap();
+            let is_complete = move_aside(&FailingDisk::after(steps), data, &staging).is_ok();
+            if check_whole(data).is_err() {
+                rejoin(data, &[], |_| panic!("the losses are known")).unwrap();
+            }
+            assert!(has(&data.join("before-rejoin-1"), text), "{steps}");
+            assert!(check_whole(data).is_ok() && RoleFile::read(data).unwrap().is_some());
+            if is_complete {
+                break;
+            }
+        }
+    }
 
     #[test]
     fn a_power_cut_leaves_the_old_or_the_new_list_of_losses() {
