@@ -15,7 +15,7 @@ use store::CursorKind;
 use workload::QUANTILE_NAMES;
 
 use crate::measurements::{Measurements, median};
-use crate::pipeline_bench::{self, Folders, RING_BYTES, Sender, drive, hash_after, threads};
+use crate::pipeline::{self, Folders, RING_BYTES, Sender, drive, hash_after, threads};
 use crate::tape::{Length, Tape};
 use crate::{Result, machine};
 
@@ -65,7 +65,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
             measure(durability, 1, &tape, length, &mut single)?;
             measure(durability, NODES, &tape, length, &mut together)?;
         }
-        let name = pipeline_bench::name(durability);
+        let name = pipeline::name(durability);
         let (cpu_single, cpu_together) = (median(&single.cpu), median(&together.cpu));
         print(&format!("{:<16}{}  {cpu_single}", format!("{name}, one"), single.measurements));
         let rate = together.measurements.per_second() / single.measurements.per_second();

@@ -15,7 +15,7 @@ use crate::book::Book;
 use crate::machine::Load;
 use crate::measurements::Measurements;
 use crate::path::{self, OneThread};
-use crate::pipeline_bench::name as name_of;
+use crate::pipeline::name as name_of;
 use crate::workload::{FULL_SIZE, Mix, Workload};
 use crate::{Result, instructions};
 

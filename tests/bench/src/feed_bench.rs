@@ -21,7 +21,7 @@ use crate::{Result, machine};
 
 #[derive(Debug, Clone, Args)]
 pub struct Arguments {
-    /// Folder of recordings; by default OUTCRY_CAPTURES, else ../shared/captures
+    /// Folder of recordings; by default OUTCRY_CAPTURES, else test-data/captures
     #[arg(long, value_name = "DIR")]
     pub captures: Option<PathBuf>,
     #[arg(long, default_value_t = 5)]

@@ -8,12 +8,9 @@ use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
     Result, backtest_bench, cluster_bench, comparison, day, engine_bench, feed_bench,
-    futures_bench, measuring_bench, mirror_bench, order, peak, pipeline_bench, readers,
-    report_bench, restart_bench, week, wires,
+    futures_bench, measuring_bench, mirror_bench, order, peak, readers, restart_bench, week, wires,
 };
 use clap::{Parser, ValueEnum};
-use node::WaitStrategy;
-use replication::Durability;
 
 /// Measures; asserts only that the work was done right.
 #[derive(Debug, Parser)]
@@ -22,30 +19,6 @@ enum Arguments {
     Engine(engine_bench::Arguments),
     /// Orders on a contract beside the same orders on spot, and mark updates
     Futures(futures_bench::Arguments),
-    /// The whole path, for each durability, in temporary folders
-    Pipeline {
-        /// Commands of the throughput run
-        #[arg(long, default_value_t = 300_000)]
-        commands: u64,
-        /// Round trips with one command in flight; by default 20,000, for sync 3,000
-        #[arg(long)]
-        latency: Option<u64>,
-        /// With one the rehearsed orders are the very ones that are placed
-        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=7))]
-        producers: u8,
-        #[arg(long, default_value_t = 7)]
-        seed: u64,
-        #[arg(long, default_value_t = 3)]
-        rounds: usize,
-        #[arg(long, value_enum, default_value_t = WaitingName::Park)]
-        waiting: WaitingName,
-        /// Only these durabilities
-        #[arg(long = "durability", value_enum, default_values_t = DurabilityName::value_variants().to_vec())]
-        durabilities: Vec<DurabilityName>,
-        /// Make the data folders in this one
-        #[arg(long)]
-        data: Option<PathBuf>,
-    },
     /// Three nodes that share one log, beside one that is alone
     Cluster(cluster_bench::Arguments),
     /// The whole exchange over sockets, beside a bare echo server
@@ -83,8 +56,6 @@ enum Arguments {
     Measuring(measuring_bench::Arguments),
     /// Recorded messages of a venue through parse, book and imbalances
     Feed(feed_bench::Arguments),
-    /// A log into the tables of a report
-    Report(report_bench::Arguments),
     /// From the start of a killed exchange to its first response
     Restart(restart_bench::Arguments),
     /// A recorded market through feed, mirror, engine and event log
@@ -109,20 +80,6 @@ enum Arguments {
         #[arg(long, default_value_t = FULL_SIZE)]
         operations: usize,
     },
-}
-
-#[derive(Debug, Clone, Copy, ValueEnum)]
-enum WaitingName {
-    Spin,
-    Yield,
-    Park,
-}
-
-#[derive(Debug, Clone, Copy, ValueEnum)]
-enum DurabilityName {
-    Memory,
-    Async,
-    Sync,
 }
 
 /// The same allocator as `outcry`.
@@ -153,46 +110,10 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Day(arguments) => day::run(&arguments, print),
         Arguments::Feed(arguments) => feed_bench::run(&arguments, print),
         Arguments::Measuring(arguments) => measuring_bench::run(&arguments, print),
-        Arguments::Report(arguments) => report_bench::run(&arguments, print),
         Arguments::Restart(arguments) => restart_bench::run(&arguments, print),
         Arguments::Backtest(arguments) => backtest_bench::run(&arguments, print),
         Arguments::Wires(arguments) => wires::run(&arguments, print),
         Arguments::Mirror(arguments) => mirror_bench::run(&arguments, print),
-        Arguments::Pipeline {
-            commands,
-            latency,
-            producers,
-            seed,
-            rounds,
-            waiting,
-            durabilities,
-            data,
-        } => {
-            let waiting = match waiting {
-                WaitingName::Spin => WaitStrategy::Spin,
-                WaitingName::Yield => WaitStrategy::Yield,
-                WaitingName::Park => WaitStrategy::Park,
-            };
-            let durabilities = durabilities
-                .into_iter()
-                .map(|name| match name {
-                    DurabilityName::Memory => Durability::Memory,
-                    DurabilityName::Async => Durability::Async,
-                    DurabilityName::Sync => Durability::Sync,
-                })
-                .collect();
-            let options = pipeline_bench::Options {
-                commands,
-                latency,
-                producers,
-                seed,
-                rounds,
-                waiting,
-                durabilities,
-                data,
-            };
-            pipeline_bench::run(&options, print)
-        }
         Arguments::Gateway { rounds, comparison, .. } if comparison.against.is_some() => {
             comparison::run(&comparison, rounds, print)
         }

@@ -11,7 +11,7 @@ use workload::{Operation, Outcome, RejectedOperation, Subject, Translator};
 
 use crate::Result;
 use crate::measurements::{Measurements, histogram};
-use crate::pipeline_bench::{Folders, Sender, rest, threads, yield_core};
+use crate::pipeline::{Folders, Sender, rest, threads, yield_core};
 use crate::workload::Workload;
 
 /// The number of commands that are prepared before timing starts. It is large enough that the time to fill

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use sdk::this_program;
 
 use crate::Result;
-use crate::pipeline_bench::Folders;
+use crate::pipeline::Folders;
 
 const TIMEOUT: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);

@@ -1,120 +1,33 @@
-//! Benchmark of the full pipeline in one process, for each durability mode: rings → sequencer → replication →
-//! command log → engine → event log → reader.
+//! A node and its producers in one process, for the benchmarks that measure the whole pipeline.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Barrier;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use bus::{EventReader, Readers, Slot, Waker};
 use load::CpuTime;
-use node::{Node, NodeOptions, RunningNode, Threads, WaitStrategy};
+use node::{Node, NodeOptions, Threads, WaitStrategy};
 use protocol::{Command, Event, Stamp};
-use random_market::Shape;
 use replication::{Durability, SystemClock};
 use tempfile::TempDir;
-use workload::QUANTILE_NAMES;
 
+use crate::Result;
 use crate::measurements::{Measurements, histogram};
 use crate::tape::{Length, Tape};
-use crate::{Result, machine};
 
 /// The most commands that a producer has in flight.
 const IN_FLIGHT_MAX: u64 = 4096;
 pub(crate) const RING_BYTES: usize = 4 << 20;
 const SHARED_MEMORY: &str = "/dev/shm";
 
-#[derive(Debug, Clone)]
-pub struct Options {
-    /// Commands of the throughput run, over all producers.
-    pub commands: u64,
-    /// Commands of the latency run. `None` selects a default that suits the durability mode.
-    pub latency: Option<u64>,
-    pub producers: u8,
-    pub seed: u64,
-    pub rounds: usize,
-    pub waiting: WaitStrategy,
-    pub durabilities: Vec<Durability>,
-    /// The parent of the data folders. `None` selects the folder for temporary files.
-    pub data: Option<PathBuf>,
-}
-
-/// Runs the benchmark and passes each line of output to `print`.
-pub fn run(options: &Options, print: &mut dyn FnMut(&str)) -> Result<()> {
-    let Options { rounds, commands, producers, waiting, .. } = options;
-    print(&format!(
-        "whole path, stages fused, waiting by {waiting:?}: {}; {rounds} rounds, medians; \
-         {producers} producers, {commands} commands, {IN_FLIGHT_MAX} in flight each; round trips \
-         with one in flight",
-        machine::describe()
-    ));
-    let names: String =
-        QUANTILE_NAMES.iter().map(|name| format!(" {:>11}", format!("{name} ns"))).collect();
-    print(&format!("{:<16}{:>14}{names}  of memory: commands/s, p50", "", "commands/s"));
-    let mut measurements = vec![Measurements::default(); options.durabilities.len()];
-    for _ in 0..options.rounds {
-        for (measurements, &durability) in measurements.iter_mut().zip(&options.durabilities) {
-            measure(durability, options, measurements)?;
-        }
-    }
-    let memory = options.durabilities.iter().position(|it| *it == Durability::Memory);
-    let memory = memory.map(|at| (measurements[at].per_second(), measurements[at].quantiles()[0]));
-    for (measurements, durability) in measurements.iter().zip(&options.durabilities) {
-        let ratios = memory.map_or(String::new(), |(per_second, p50)| {
-            let rate = measurements.per_second() / per_second;
-            let time = measurements.quantiles()[0] as f64 / p50.max(1) as f64;
-            format!("  {rate:.3}, {time:.2}")
-        });
-        print(&format!("{:<16}{measurements}{ratios}", name(*durability)));
-    }
-    print(
-        "  every command answered once and in order; the reader's hash is the node's, in all rounds",
-    );
-    Ok(())
-}
-
-pub fn name(durability: Durability) -> &'static str {
+pub(crate) fn name(durability: Durability) -> &'static str {
     match durability {
         Durability::Memory => "memory",
         Durability::Async => "async",
         Durability::Sync => "sync",
     }
-}
-
-fn latency_of(durability: Durability, options: &Options) -> u64 {
-    options.latency.unwrap_or(match durability {
-        Durability::Memory | Durability::Async => 20_000,
-        Durability::Sync => 3_000,
-    })
-}
-
-/// One round of one durability, in folders of its own.
-fn measure(
-    durability: Durability,
-    options: &Options,
-    measurements: &mut Measurements,
-) -> Result<()> {
-    let folders = Folders::new(options.data.as_deref())?;
-    let serial = latency_of(durability, options);
-    let length = Length { pipelined: options.commands, serial };
-    let tape = Tape::generate(options.seed, &Shape::default(), options.producers, length);
-    let mut node = folders.open(durability)?;
-    let readers = node.readers();
-    let mut senders = Vec::new();
-    for slot in 0..=options.producers {
-        senders.push(Sender::attach(slot, &mut node, &readers)?);
-    }
-    let running = RunningNode::start(node, &threads(options.waiting))?;
-    senders.iter_mut().for_each(|sender| sender.gateway.set_waker(running.waker()));
-    let measured = drive(senders, &tape, length, measurements);
-    // If a stage failed, that is the cause of any error of the producers, so it is reported first.
-    let mut node = running.stop()?;
-    measured?;
-    node.drain()?;
-    check_hash(&readers, node.apply.events_hash())?;
-    node.close()?;
-    Ok(())
 }
 
 /// A node's folders for one round. They are removed on drop.
@@ -362,35 +275,4 @@ pub(crate) fn hash_after(readers: &Readers, last: u64) -> Result<u64> {
         Ok(())
     })?;
     Ok(hash)
-}
-
-/// Checks that the hash of the complete event log equals the one that the engine's thread computed.
-fn check_hash(readers: &Readers, expected: u64) -> Result<()> {
-    let hash = hash_after(readers, u64::MAX)?;
-    match hash == expected {
-        true => Ok(()),
-        false => Err(format!("events hash {hash:016x}, expected {expected:016x}").into()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_durability_responds_to_every_command() {
-        let options = Options {
-            commands: 2_000,
-            latency: Some(20),
-            producers: 2,
-            seed: 7,
-            rounds: 1,
-            waiting: WaitStrategy::Park,
-            durabilities: vec![Durability::Memory, Durability::Async, Durability::Sync],
-            data: None,
-        };
-        let mut lines = Vec::new();
-        run(&options, &mut |line| lines.push(line.to_owned())).unwrap();
-        assert_eq!(lines.len(), 6, "{lines:#?}");
-    }
 }
