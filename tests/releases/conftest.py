@@ -5,8 +5,8 @@ from releases import EXTERNAL_CHECK, unpack
 from support.exchange import demo
 from support.wait import TIMEOUT_SECONDS
 
-# The other tests make the same checks, so nothing is skipped where the script is missing.
-collect_ignore = [] if EXTERNAL_CHECK.exists() else ["test_external_check.py"]
+# The other tests make the same checks, so it is no skip if OUTCRY_RELEASE_CHECK names no script.
+collect_ignore = [] if EXTERNAL_CHECK.name else ["test_external_check.py"]
 
 
 @pytest.fixture

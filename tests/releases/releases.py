@@ -1,11 +1,10 @@
 """The list of releases, and access to their files. A missing file fails the tests that need it."""
 
+import os
 import tarfile
 from pathlib import Path
 
-from support.paths import ROOT
-
-EXTERNAL_CHECK = ROOT.parent / "shared/release/check.py"
+EXTERNAL_CHECK = Path(os.environ.get("OUTCRY_RELEASE_CHECK", ""))
 FOLDER = Path(__file__).parent
 RELEASES = ["0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"]
 

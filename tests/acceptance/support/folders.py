@@ -7,8 +7,8 @@ from support.paths import ROOT
 
 
 def recordings_folder() -> Path:
-    return Path(os.environ.get("OUTCRY_CAPTURES") or ROOT / "../shared/captures").resolve()
+    return Path(os.environ.get("OUTCRY_CAPTURES") or ROOT / "test-data/captures").resolve()
 
 
 def schemas_folder() -> Path:
-    return Path(os.environ.get("OUTCRY_SCHEMAS") or ROOT / "../shared/accept/wires/schemas").resolve()
+    return Path(os.environ.get("OUTCRY_SCHEMAS") or ROOT / "test-data/schemas").resolve()

@@ -35,10 +35,10 @@ pub fn repository_path(relative: &str) -> PathBuf {
     path
 }
 
-/// The folder of recordings: `OUTCRY_CAPTURES`, or else `../shared/captures`. They may not be redistributed,
+/// The folder of recordings: `OUTCRY_CAPTURES`, or else `test-data/captures`. They may not be redistributed,
 /// so they are not in the repository.
 pub fn recordings_folder() -> PathBuf {
-    env::var_os("OUTCRY_CAPTURES").map_or_else(|| root().join("../shared/captures"), PathBuf::from)
+    env::var_os("OUTCRY_CAPTURES").map_or_else(|| root().join("test-data/captures"), PathBuf::from)
 }
 
 /// A file or folder among the recordings. If it is missing, the calling test is [skipped](skip).
@@ -86,22 +86,25 @@ mod tests {
     use super::*;
 
     /// Runs a copy of the script in a clone of its own. Returns whether it passed, and its log.
-    fn run_script(what: &str, ci: &str, has_shared: bool) -> (bool, String) {
+    fn run_script(what: &str, ci: &str, has_data: bool) -> (bool, String) {
         let folder = tempfile::tempdir().unwrap();
         let (script, log) = (folder.path().join("clone/.ci/skip"), folder.path().join("log"));
         fs::create_dir_all(script.parent().unwrap()).unwrap();
         fs::copy(repository_path(SKIP_SCRIPT), &script).unwrap();
-        if has_shared {
-            fs::create_dir(folder.path().join("shared")).unwrap();
+        if has_data {
+            for name in ["captures", "schemas"] {
+                fs::create_dir_all(folder.path().join("clone/test-data").join(name)).unwrap();
+            }
         }
         let mut command = Command::new("bash");
+        command.env_remove("OUTCRY_CAPTURES").env_remove("OUTCRY_SCHEMAS");
         command.arg(script).args([what, "a reason"]).env("CI", ci).env("OUTCRY_SKIP_LOG", &log);
         (command.output().unwrap().status.success(), fs::read_to_string(log).unwrap_or_default())
     }
 
     #[test]
     fn in_ci_only_what_the_list_allows_may_be_missing() {
-        for (what, ci, has_shared, passes) in [
+        for (what, ci, has_data, passes) in [
             ("promtool", "", true, true),
             ("promtool", "true", true, false),
             ("promtool", "true", false, false),
@@ -113,7 +116,7 @@ mod tests {
             ("advisory database", "true", true, true),
         ] {
             let logged = if passes { format!("{what}\n") } else { String::new() };
-            assert_eq!(run_script(what, ci, has_shared), (passes, logged), "{what}, CI={ci}");
+            assert_eq!(run_script(what, ci, has_data), (passes, logged), "{what}, CI={ci}");
         }
     }
 

@@ -204,7 +204,7 @@ mod tests {
     fn the_tables_match_the_schema_files() {
         let root = test_support::root();
         let schemas = env::var_os("OUTCRY_SCHEMAS")
-            .map_or_else(|| root.join("../shared/accept/wires/schemas"), PathBuf::from);
+            .map_or_else(|| root.join("test-data/schemas"), PathBuf::from);
         for (schema, path) in TABLES {
             if !schemas.join(schema).exists() {
                 let reason = format!("it is not in {}", schemas.display());
