@@ -32,7 +32,6 @@ mod record;
 mod scenarios;
 mod sites;
 mod standby;
-mod training;
 mod upgrade;
 mod verdicts;
 mod workload;
@@ -103,12 +102,6 @@ enum Test {
         #[arg(long, value_name = "BINARY")]
         program: PathBuf,
     },
-    /// Run the workload for profile-guided optimization
-    Train {
-        /// The instrumented binary of `outcry`
-        #[arg(long, value_name = "BINARY")]
-        program: PathBuf,
-    },
 }
 
 fn main() -> ExitCode {
@@ -167,9 +160,6 @@ fn run(test: Test) -> Result<bool> {
         ),
         Test::Neighbours { program } => {
             neighbours::run(&binary(&program, "--program")?, &interrupted)
-        }
-        Test::Train { program } => {
-            training::run(&binary(&program, "--program")?, &interrupted).map(|()| true)
         }
     }
 }

@@ -12,7 +12,6 @@ mod dependencies;
 mod files;
 mod imports;
 mod package;
-mod release;
 mod sbe;
 mod scope;
 mod site;
@@ -38,7 +37,6 @@ usage: cargo xtask <what>
   test [FILTER]                installs what the tests need, and runs them all
   test --core [FILTER]         only those of the engine, the store, recovery and Raft
   fetch [--server URL]         downloads the recordings and schema files without which some tests are skipped
-  release                      the fastest binary: built with profile-guided optimization
   package [--target TRIPLE | --program FILE] [wheel|npm|image|deb]
                                builds the named packages, or all, in dist/; from a given static
                                program, or else from one that is built, also for another
@@ -53,7 +51,7 @@ usage: cargo xtask <what>
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
   bench order [...]            instructions per order of the whole server, by stage and protocol; needs valgrind
-  bench futures|pipeline|cluster|gateway|peak|day|readers|feed|measuring|report|restart|mirror|backtest|wires [...]
+  bench futures|cluster|gateway|peak|day|readers|feed|measuring|close|week|restart|mirror|backtest|wires [...]
                                release benchmarks; further arguments go to the bench
   bench gateway --against BINARY
                                this build beside another one, under six loads
@@ -75,6 +73,7 @@ usage: cargo xtask <what>
   soak certify [--runs N]      `outcry certify`: the careful bot passes every scenario N times (3), and each
                                bot with a defect fails its check
   soak suites                  the other acceptance tests that are too long for CI
+  soak release COMMIT          the acceptance suites of that release, against the packages of this version
   soak memory [--minutes M] [--program BINARY]
                                checks that the memory of a demo levels off under accelerated traffic
   soak upgrade [--from BINARY] [--program BINARY]
@@ -99,7 +98,6 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["test", "--core", arguments @ ..] => testing::run(root, Scope::Core, arguments),
         ["test", arguments @ ..] => testing::run(root, Scope::Workspace, arguments),
         ["fetch", flags @ ..] => call(Command::new(root.join("tests/data/fetch")).args(flags)),
-        ["release"] => release::run(root),
         ["package", "--program", program, kinds @ ..] => {
             package::run(root, Source::Program(program), kinds)
         }
@@ -132,6 +130,14 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
             soak_cluster::run(root, test, rest)
         }
         ["soak", "certify", rest @ ..] => soak::certify(root, count("--runs", rest)?),
+        ["soak", "release", commit] => {
+            package::run(root, Source::Build { target: None }, &[])?;
+            call(
+                Command::new(root.join("tests/releases/soak"))
+                    .arg(root.join("dist/outcry"))
+                    .arg(commit),
+            )
+        }
         ["soak", "suites"] => soak::suites(root),
         ["soak", "--commands", _] => soak::run(root, 100, count("--commands", &arguments[1..])?),
         ["soak", rest @ ..] => soak::run(root, count("--percent", rest)?.unwrap_or(100), None),

@@ -2,7 +2,6 @@
 //! It contains no paths of the machine that built it.
 
 use crate::cargo::{call, cargo, target_folder};
-use crate::release::host;
 use anyhow::{Context, Result, ensure};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -26,6 +25,14 @@ pub(super) fn build(root: &Path, target: Option<&str>) -> Result<PathBuf> {
     }
     call(command.env("CARGO_ENCODED_RUSTFLAGS", flags(&folder, target)?.join("\x1f")))?;
     Ok(folder.join(target).join("release/outcry"))
+}
+
+/// The machine's target triple.
+fn host() -> Result<String> {
+    let output = Command::new("rustc").arg("-vV").output().context("cannot start rustc")?;
+    let text = String::from_utf8(output.stdout)?;
+    let host = text.lines().find_map(|line| line.strip_prefix("host: "));
+    host.map(str::to_owned).context("`rustc -vV` names no host")
 }
 
 /// The folder of a target's standard library. It may not exist.
