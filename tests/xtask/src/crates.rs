@@ -21,6 +21,20 @@ pub(crate) const TEST_SUPPORT: &str = "test-support";
 
 pub(crate) const CORE_TESTS: &str = "core-tests";
 
+/// The crates of a top folder use only those of that folder and of earlier ones.
+pub(crate) const TOP_FOLDERS: [&str; 10] = [
+    "common",
+    "engine",
+    "replication",
+    "marketdata",
+    "gateway",
+    "reporting",
+    "clients",
+    "tools",
+    "app",
+    "tests",
+];
+
 /// A crate uses only crates above it.
 pub(crate) const ROWS: &[Row] = &[
     row("common/protocol", "protocol", "").system_tests("determinism format records_page story views"),
@@ -83,10 +97,10 @@ pub(crate) const ROWS: &[Row] = &[
     row("app/node-link", "node-link", "protocol platform status store bus node gateway-core").system_tests("serve::cluster serve::orders serve::processes::gateways"),
     row("app/manual", "manual", "").system_tests("manual"),
     row("app/config", "config", ANY_ABOVE).system_tests("manual serve::decisions serve::demo_account serve::modes"),
-    row("marketdata/markets", "markets", "protocol cli-support node generator marketdata feed mirror recordings pnl inspect bot-runner config").system_tests("serve::markets serve::generated_market serve::demo serve::demo_account").suites("backtest generated_prices"),
-    row("marketdata/live-feed", "live-feed", "protocol cli-support store bus node generator marketdata mock-venue feed mirror config markets").system_tests("serve::feeds serve::feed_live serve::markets::live").suites("feed"),
-    row("marketdata/feed-tools", "feed-tools", "protocol cli-support engine node marketdata feed mirror itch recordings gateway-core binance-streams colo history live-feed").system_tests("serve::feeds serve::itch_feed").suites("feed"),
-    row("tools/doctor", "doctor", "protocol platform tls gateway-core config").system_tests("manual").suites("guides"),
+    row("app/markets", "markets", "protocol cli-support node generator marketdata feed mirror recordings pnl inspect bot-runner config").system_tests("serve::markets serve::generated_market serve::demo serve::demo_account").suites("backtest generated_prices"),
+    row("app/live-feed", "live-feed", "protocol cli-support store bus node generator marketdata mock-venue feed mirror config markets").system_tests("serve::feeds serve::feed_live serve::markets::live").suites("feed"),
+    row("app/feed-tools", "feed-tools", "protocol cli-support engine node marketdata feed mirror itch recordings gateway-core binance-streams colo history live-feed").system_tests("serve::feeds serve::itch_feed").suites("feed"),
+    row("app/doctor", "doctor", "protocol platform tls gateway-core config").system_tests("manual").suites("guides"),
     row("app", "outcry", ANY_ABOVE).system_tests("manual serve::decisions serve::demo serve::logging serve::manual serve::modes serve::operations serve::shutdown").suites("guides"),
     row("tests/support", TEST_SUPPORT, "sdk"),
     row("tests/random-log", "random-log", "protocol story engine random-market"),

@@ -1,6 +1,6 @@
 //! The rules for dependencies between crates, checked against the manifests.
 
-use crate::crates::{ROWS, Row, TEST_SUPPORT};
+use crate::crates::{ROWS, Row, TEST_SUPPORT, TOP_FOLDERS};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -59,6 +59,7 @@ pub(crate) fn violations(root: &Path) -> Vec<String> {
     for each in &crates {
         found.extend(placement(each));
         found.extend(forbidden_uses(each));
+        found.extend(uses_of_higher_folders(each));
         found.extend(packages_of_others(each));
     }
     let stale = ROWS.iter().filter(|row| crates.iter().all(|each| each.path != row.folder));
@@ -159,6 +160,22 @@ fn forbidden_uses(each: &Crate) -> Vec<String> {
     let used = each.dependencies.iter().filter(|it| !is_test_helper(it));
     let wrong = used.filter(|it| is_ours(&it.name) && !row.allows(&it.name));
     wrong.map(|it| format!("{}: may not use `{}`", each.path, it.name)).collect()
+}
+
+fn uses_of_higher_folders(each: &Crate) -> Vec<String> {
+    let level = |path: &str| TOP_FOLDERS.iter().position(|top| Path::new(path).starts_with(top));
+    let mut found = Vec::new();
+    for used in &each.dependencies {
+        let Some(row) = ROWS.iter().find(|row| row.package == used.name) else { continue };
+        let is_test_helper = used.kind == Kind::Dev && row.folder.starts_with("tests/");
+        if level(row.folder) > level(&each.path) && !is_test_helper {
+            found.push(format!(
+                "{}: uses {}, whose top folder is above its own",
+                each.path, row.folder
+            ));
+        }
+    }
+    found
 }
 
 fn is_ours(name: &str) -> bool {
@@ -265,6 +282,16 @@ mod tests {
             "[dependencies]\nprotocol = { path = \"a\" }",
             &["tests/xtask: may not use `protocol`"],
         );
+    }
+
+    #[test]
+    fn a_folder_may_not_use_a_higher_one() {
+        let manifest =
+            "package.name = \"new\"\n[dependencies]\nconfig = { path = \"a\" }".parse().unwrap();
+        for (path, violations) in [("marketdata/new", 1), ("app/new", 0)] {
+            let each = read_crate(path, &manifest, &Table::new()).unwrap();
+            assert_eq!(uses_of_higher_folders(&each).len(), violations, "{path}");
+        }
     }
 
     #[test]

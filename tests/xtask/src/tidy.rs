@@ -26,7 +26,7 @@ const UNSAFE_ALLOWED: &[&str] = &[
     "common/platform/",
 ];
 /// The paths that may use what only one operating system has. `doctor` examines Linux, and the rest does not ship.
-const SYSTEM_SPECIFIC: &[&str] = &["common/platform/", "tools/doctor/", "tests/"];
+const SYSTEM_SPECIFIC: &[&str] = &["common/platform/", "app/doctor/", "tests/"];
 const SYSTEM_WORDS: &str = "target_os target_vendor libc nix core_affinity futex eventfd epoll inotify timerfd_create \
     memfd_create pidfd_open mkfifoat mknodat pipe_with SocketFlags sched_setaffinity nice current_exe";
 const SYSTEM_STRINGS: [&str; 4] = ["\"/proc", "\"/sys", "\"/dev/shm", "\"LD_PRELOAD"];

@@ -124,7 +124,7 @@ pub(super) struct Setting {
 }
 
 /// The demo's venue as a configuration file. Its accounts have no keys, and no bots trade.
-const VENUE: &str = include_str!("../../../../marketdata/markets/src/demo.toml");
+const VENUE: &str = include_str!("../../../../app/markets/src/demo.toml");
 /// The admin token of servers other than the demo.
 pub(super) const TOKEN: &str = "token-of-the-tests";
 
