@@ -88,8 +88,7 @@ fn spot_and_futures_share_no_name_whichever_came_first() {
 
 #[test]
 fn the_demo_leaves_out_its_contracts_if_their_wallet_is_a_spot_asset() {
-    let demo =
-        parse(include_str!("../../../markets/src/demo.toml"), "demo.toml").unwrap();
+    let demo = parse(include_str!("../../../markets/src/demo.toml"), "demo.toml").unwrap();
     let empty = parse("", "t.toml").unwrap();
     for (quote, contracts) in [("USDT", 2), ("USDT.F", 0)] {
         let mut exchange = Exchange::started(&spot("ETHF", quote));

@@ -87,7 +87,7 @@ fn origin(
 /// An expectation that `calm` has not shown may fail a correct bot, so none is advised.
 fn advice(evidence: &Evidence<'_>, holding: &Holding<'_>) -> Option<String> {
     let is_spot = evidence.case.orders.values().all(|order| order.futures.is_none());
-    if !is_spot || !evidence.case.habits.sells_first {
+    if !is_spot || evidence.case.facts.is_stated || !evidence.case.habits.sells_first {
         return None;
     }
     let symbol = &holding.key.symbol;
@@ -182,9 +182,7 @@ fn after_step(evidence: &Evidence<'_>, step: &Intervention) -> Option<Finding> {
         }
         let may_matter = evidence.filled_order().is_none() && !evidence.case.facts.is_stated;
         let outcome = if may_matter { Outcome::Unclear } else { Outcome::NotTried };
-        let advice = advice(evidence, holding)
-            .filter(|_| !evidence.case.facts.is_stated)
-            .unwrap_or_default();
+        let advice = advice(evidence, holding).unwrap_or_default();
         let text = format!("{text}; no {name} is expected{advice}");
         return Some(evidence.after_patience(since, outcome.because(text)));
     };

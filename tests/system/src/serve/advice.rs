@@ -87,10 +87,11 @@ fn a_wrong_command_line_gets_the_right_one() {
 fn what_binance_would_reject_is_listed_although_it_succeeds() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
-    let mut trader = server.trader("demo-a");
+    let key = server.key("demo-a", &["TRADE", "USER_DATA"]);
+    let mut trader = super::api::Trader::new(&server, &key);
     trader.get("/api/v3/myLatency", &[]);
     trader.get("/fapi/v1/openOrders", &[("reduce_only", "true")]);
-    server.logged_on(&server.key("demo-a", &["TRADE", "USER_DATA"]));
+    server.logged_on(&key);
     let problems = server.admin("GET", "problems", &Value::Null).ok().to_string();
     assert_has(
         &problems,
