@@ -20,9 +20,11 @@ pub struct Message<'a> {
     pub error: Option<Reject>,
     /// The parsed bytes if they are UTF-8, else empty. One check of all costs less than one of each value.
     text: &'a str,
+    /// The [`tag_bit`]s that no parsed field has. Half of the tags that are looked up were not sent.
+    absent: u64,
 }
 
-/// `text` only speeds up reading, so it does not count.
+/// `text` and `absent` only speed up reading, so they do not count.
 impl PartialEq for Message<'_> {
     fn eq(&self, other: &Self) -> bool {
         self.fields == other.fields && self.error == other.error
@@ -31,6 +33,10 @@ impl PartialEq for Message<'_> {
 
 /// Enough for an order, so that parsing allocates once.
 const FIELDS_EXPECTED: usize = 24;
+
+const fn tag_bit(tag: u32) -> u64 {
+    1 << (tag % 64)
+}
 
 /// Returns the tag of the data field whose length this tag gives. Such a value may contain separators.
 const fn data_tag(length_tag: u32) -> Option<u32> {
@@ -75,7 +81,7 @@ fn separator(bytes: &[u8]) -> Option<usize> {
 
 impl<'a> Message<'a> {
     pub const fn of(fields: Vec<Field<'a>>) -> Message<'a> {
-        Message { fields, error: None, text: "" }
+        Message { fields, error: None, text: "", absent: 0 }
     }
 
     /// Splits a complete message, or only a body, into its fields.
@@ -99,6 +105,7 @@ impl<'a> Message<'a> {
             may_be_data = message.fields.last().is_some_and(|last| data_tag(last.tag).is_some());
             rest = rest.get(end + 1..).unwrap_or_default();
         }
+        message.absent = !message.fields.iter().fold(0, |bits, field| bits | tag_bit(field.tag));
         message
     }
 
@@ -135,6 +142,9 @@ impl<'a> Message<'a> {
     /// Returns the first value of a tag.
     #[inline]
     pub fn get(&self, tag: u32) -> Option<&'a [u8]> {
+        if self.absent & tag_bit(tag) != 0 {
+            return None;
+        }
         self.fields.iter().find(|it| it.tag == tag).map(|it| it.value)
     }
 

@@ -190,6 +190,11 @@ impl RequestKind<'_> {
     #[inline]
     pub fn adapt(&mut self, market: &Market, rules_version: u32) {
         let symbol = match self {
+            RequestKind::New(NewOrder {
+                time_in_force: None | Some(TimeInForce::Gtc),
+                details: None,
+                ..
+            }) => return,
             RequestKind::New(order) => order.symbol,
             RequestKind::Modify(change) => change.ids.symbol,
             _ => return,
