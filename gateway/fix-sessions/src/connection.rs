@@ -300,9 +300,8 @@ impl Connection {
         self.state = match std::mem::replace(&mut self.state, State::Closed { is_replaced: false })
         {
             State::LoggingOn { number, heartbeat, messages_max } => {
-                self.is_rejected = stored
-                    .message(first)
-                    .is_some_and(|it| it.msg_type.as_str() == msg_type::LOGOUT);
+                self.is_rejected =
+                    stored.message(first).is_some_and(|it| it.msg_type == msg_type::LOGOUT);
                 self.end_reason = self.is_rejected.then(|| too_low(stored.next_inbound, number));
                 logged_on(Session::new(
                     self.comp_ids,

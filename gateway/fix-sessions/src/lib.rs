@@ -17,6 +17,7 @@ mod logon;
 mod market_status;
 mod message;
 mod orders;
+mod packed;
 mod parameters;
 mod rejection;
 mod reports;

@@ -1,11 +1,14 @@
 //! Messages that a session sends, before and after they have a number.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use fix::time::Precision;
 use fix::{Fields, Header, Reject, msg_type, tag};
 use protocol::fix_session::{CompId, FIX_BODY_LENGTH_MAX, FixSessionAction, FixSessionUpdate};
 use protocol::{AccountId, Bytes, Stamp, Text};
+
+use crate::packed::unpack;
 
 /// The longest Text (58), and the longest value of a client that is sent back. With these, every body fits into
 /// [`FIX_BODY_LENGTH_MAX`].
@@ -104,7 +107,7 @@ impl Outgoing {
         }
     }
 
-    pub(crate) fn stored(&self, stamp: Stamp) -> StoredMessage {
+    pub(crate) fn stored(&self, stamp: Stamp) -> StoredMessage<'_> {
         StoredMessage::new(self.msg_type, &self.body, stamp)
     }
 }
@@ -118,24 +121,35 @@ pub(crate) fn echoed(value: &str) -> &str {
     &value[..value.floor_char_boundary(ECHO_LENGTH_MAX)]
 }
 
-/// A message that is kept for resends. The sessions of an account share the body of a report.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StoredMessage {
-    pub msg_type: Text<2>,
-    pub body: bytes::Bytes,
+/// A message that is kept for resends.
+#[derive(Debug, Clone, Copy)]
+pub struct StoredMessage<'a> {
+    pub msg_type: &'a str,
     /// The log time at which it got its number.
     pub stamp: Stamp,
+    pub(crate) body: &'a [u8],
+    /// The body is [packed](crate::packed), and no FIX text yet.
+    pub(crate) is_packed: bool,
 }
 
-impl StoredMessage {
-    pub(crate) fn new(msg_type: &str, body: &[u8], stamp: Stamp) -> StoredMessage {
-        StoredMessage {
-            msg_type: Text::new(msg_type).unwrap_or_default(),
-            body: bytes::Bytes::copy_from_slice(body),
-            stamp,
-        }
+impl<'a> StoredMessage<'a> {
+    pub(crate) const fn new(msg_type: &'a str, body: &'a [u8], stamp: Stamp) -> StoredMessage<'a> {
+        StoredMessage { msg_type, stamp, body, is_packed: false }
+    }
+
+    /// The body as FIX text.
+    pub fn text(&self) -> Cow<'a, [u8]> {
+        if self.is_packed { unpack(self.body).into() } else { self.body.into() }
     }
 }
+
+impl PartialEq for StoredMessage<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.msg_type == other.msg_type && self.stamp == other.stamp && self.text() == other.text()
+    }
+}
+
+impl Eq for StoredMessage<'_> {}
 
 /// The two parties of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

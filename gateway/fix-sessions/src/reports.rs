@@ -1,7 +1,6 @@
 //! The bodies of execution reports: for the events of an order, and for status requests.
 
 use accounts::{Accounts, Order};
-use fix::time::Precision;
 use fix::{Fields, Message, tag};
 use marketdata::Market;
 use protocol::command::{ClientOrderId, ReplaceOrder};
@@ -10,6 +9,8 @@ use protocol::{
     AccountId, Amount, CloseReason, Event, ExecutionId, OrderId, OrderKind, OrderStatus, Price,
     Quantity, Record, SCALE, ShortSale, Side, TimeInForce,
 };
+
+use crate::packed::{PackedFields, ReportFields};
 
 /// Values of ExecType (150).
 pub(crate) mod exec_type {
@@ -100,6 +101,20 @@ struct Change<'a> {
 impl Reporter<'_> {
     /// Writes the report that an event causes for one of its orders. Returns `false` if there is none.
     pub fn write(&self, event: &Event, order: &ReportedOrder, out: &mut Vec<u8>) -> bool {
+        self.write_fields(event, order, &mut Fields(out))
+    }
+
+    /// Like [`Reporter::write`], but [packed](crate::packed).
+    pub(crate) fn pack(&self, event: &Event, order: &ReportedOrder, out: &mut Vec<u8>) -> bool {
+        self.write_fields(event, order, &mut PackedFields(out))
+    }
+
+    fn write_fields(
+        &self,
+        event: &Event,
+        order: &ReportedOrder,
+        fields: &mut impl ReportFields,
+    ) -> bool {
         let renamed_from = order.renamed_from.as_ref();
         let Some(order) = self.accounts.order(order.id) else { return false };
         let of = |execution, exec_type| Change { execution, exec_type, ..Change::default() };
@@ -149,11 +164,11 @@ impl Reporter<'_> {
             }
             _ => return false,
         };
-        self.report(order, &change, &mut Fields(out));
+        self.report(order, &change, fields);
         true
     }
 
-    fn report(&self, order: &Order, change: &Change<'_>, fields: &mut Fields<'_>) {
+    fn report(&self, order: &Order, change: &Change<'_>, fields: &mut impl ReportFields) {
         let symbol = self.market.instrument(order.instrument).map(|it| it.symbol());
         fields.number(tag::ORDER_ID, order.id.0);
         fields.text(tag::CL_ORD_ID, change.request_id.unwrap_or(&order.client_order_id).as_bytes());
@@ -161,9 +176,10 @@ impl Reporter<'_> {
             fields.text(tag::ORIG_CL_ORD_ID, id.as_bytes());
         }
         match change.exec_type {
-            exec_type::ORDER_STATUS => _ = fields.char(tag::EXEC_ID, b'0'),
-            _ => write_exec_id(order, change.execution, fields),
-        }
+            exec_type::ORDER_STATUS => fields.char(tag::EXEC_ID, b'0'),
+            // Execution ids count per instrument, so the instrument's id comes first.
+            _ => fields.number(tag::EXEC_ID, order.instrument.0.into()).suffix(change.execution.0),
+        };
         fields
             .char(tag::EXEC_TYPE, change.exec_type)
             .char(tag::ORD_STATUS, ord_status(order.status));
@@ -181,7 +197,7 @@ impl Reporter<'_> {
             .decimal(tag::LEAVES_QTY, leaves(order))
             .decimal(tag::CUM_QTY, order.executed)
             .decimal(tag::AVG_PX, first_fill.map_or_else(|| average_price(order), |it| it.price))
-            .time(tag::TRANSACT_TIME, self.command.stamp, Precision::Milliseconds);
+            .time_ms(tag::TRANSACT_TIME, self.command.stamp);
         if let Some(reason) = order.refusal {
             fields.text(tag::TEXT, reason.as_str());
         } else if let Some(reason) = order.close_reason.filter(|it| *it != CloseReason::Requested) {
@@ -189,7 +205,7 @@ impl Reporter<'_> {
         }
     }
 
-    fn write_fill(&self, fill: &OrderFilled, fields: &mut Fields<'_>) {
+    fn write_fill(&self, fill: &OrderFilled, fields: &mut impl ReportFields) {
         fields
             .decimal(tag::LAST_QTY, fill.quantity)
             .decimal(tag::LAST_PX, fill.price)
@@ -294,16 +310,7 @@ fn leaves(order: &Order) -> Quantity {
     Quantity(if order.is_open() { order.quantity.0.saturating_sub(consumed) } else { 0 })
 }
 
-/// Execution ids count per instrument, so the instrument's id comes first.
-fn write_exec_id(order: &Order, execution: ExecutionId, fields: &mut Fields<'_>) {
-    fields.number(tag::EXEC_ID, order.instrument.0);
-    fields.0.pop();
-    fields.0.push(b'-');
-    fix::write_integer(execution.0, fields.0);
-    fields.0.push(fix::SOH);
-}
-
-fn write_terms(order: &Order, fields: &mut Fields<'_>) {
+fn write_terms(order: &Order, fields: &mut impl ReportFields) {
     fields.char(tag::SIDE, side(order)).char(tag::ORD_TYPE, ord_type(order.kind));
     match order.quote_quantity.is_zero() {
         true => fields.decimal(tag::ORDER_QTY, order.quantity),

@@ -3,11 +3,10 @@
 //! **Invariants:** the numbers depend only on the events, so they are equal on every node. Which events cause a
 //! message is therefore part of the rules version.
 
-mod buffers;
+mod message_queue;
 mod saved;
 
 use std::borrow::Cow;
-use std::collections::VecDeque;
 
 use accounts::{Accounts, Order};
 use fix::{Message, msg_type, tag};
@@ -24,7 +23,7 @@ use protocol::{
 };
 use rustc_hash::FxHashMap;
 
-use self::buffers::ReportBuffers;
+use self::message_queue::MessageQueue;
 use crate::connection_id::ConnectionId;
 use crate::executed::{Executed, ExecutedIds};
 use crate::message::{Outgoing, StoredMessage};
@@ -69,10 +68,31 @@ pub struct StoredSession {
     /// When its numbers last started at 1.
     started: Stamp,
     /// The newest messages. The last has the number before `next_outbound`.
-    messages: VecDeque<StoredMessage>,
-    /// Results that only the gateway can report, because it has the request. Each has the request's number, and the
-    /// message that the next Logon sends if the gateway never did. The requests in flight limit their count.
-    unreported: Vec<(u32, StoredMessage)>,
+    messages: MessageQueue,
+    /// The requests in flight limit their count.
+    unreported: Vec<Unreported>,
+}
+
+/// A result that only the gateway can report, because it has the request. The next Logon sends this message if the
+/// gateway never did.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Unreported {
+    /// The request's MsgSeqNum.
+    request: u32,
+    msg_type: String,
+    body: Vec<u8>,
+    stamp: Stamp,
+}
+
+impl Unreported {
+    fn new(request: u32, message: StoredMessage<'_>) -> Unreported {
+        let body = message.text().into_owned();
+        Unreported { request, msg_type: message.msg_type.to_owned(), body, stamp: message.stamp }
+    }
+
+    fn message(&self) -> StoredMessage<'_> {
+        StoredMessage::new(&self.msg_type, &self.body, self.stamp)
+    }
 }
 
 impl StoredSession {
@@ -84,7 +104,7 @@ impl StoredSession {
             next_outbound: 1,
             last_used: Sequence(0),
             started,
-            messages: VecDeque::new(),
+            messages: MessageQueue::default(),
             unreported: Vec::new(),
         }
     }
@@ -103,18 +123,18 @@ impl StoredSession {
     }
 
     #[inline]
-    pub fn message(&self, number: u32) -> Option<&StoredMessage> {
+    pub fn message(&self, number: u32) -> Option<StoredMessage<'_>> {
         self.messages.get(number.checked_sub(self.first_kept())? as usize)
     }
 
-    fn push(&mut self, message: StoredMessage, kept_max: usize) {
+    fn push(&mut self, message: StoredMessage<'_>, kept_max: usize) {
         if self.messages.len() >= kept_max {
             self.messages.pop_front();
             // After a burst, the session returns to its limit.
-            let is_old = |oldest: &StoredMessage| {
+            let is_old = |oldest: StoredMessage<'_>| {
                 oldest.stamp.0.saturating_add(BURST_KEPT_NS) < message.stamp.0
             };
-            while self.messages.len() >= kept_max && self.messages.front().is_some_and(is_old) {
+            while self.messages.len() >= kept_max && self.messages.get(0).is_some_and(is_old) {
                 self.messages.pop_front();
             }
         }
@@ -123,7 +143,7 @@ impl StoredSession {
     }
 
     /// Responds to a Logon with this number.
-    fn log_on(&mut self, number: u32, response: StoredMessage, kept_max: usize) {
+    fn log_on(&mut self, number: u32, response: StoredMessage<'_>, kept_max: usize) {
         let (expected, stamp) = (self.next_inbound, response.stamp);
         if number < expected {
             return self.push(Outgoing::logout(&too_low(expected, number)).stored(stamp), kept_max);
@@ -133,8 +153,8 @@ impl StoredSession {
             true => self.next_inbound += 1,
             false => self.push(Outgoing::resend_request(expected).stored(stamp), kept_max),
         }
-        for (_, message) in std::mem::take(&mut self.unreported) {
-            self.push(message, kept_max);
+        for unreported in std::mem::take(&mut self.unreported) {
+            self.push(unreported.message(), kept_max);
         }
     }
 }
@@ -162,7 +182,8 @@ pub struct Store {
     command: CommandState,
     reported: ReportedOrders,
     changed: [AccountId; 2],
-    buffers: ReportBuffers,
+    /// Reused for each report, and empty between them.
+    packed: Vec<u8>,
 }
 
 impl Store {
@@ -177,7 +198,7 @@ impl Store {
             command: CommandState::default(),
             reported: ReportedOrders::default(),
             changed: [AccountId::NONE; 2],
-            buffers: ReportBuffers::default(),
+            packed: Vec::new(),
         }
     }
 
@@ -320,15 +341,16 @@ impl Store {
             let is_response = is_fix_connection(command.session);
             self.command.closed_orders +=
                 u32::from(is_response && matches!(event, Event::OrderClosed(_)));
-            let write = |out: &mut _| reporter.write(event, &order, out);
-            let Some(report) = self.buffers.report(order.account, command.stamp, write) else {
+            if !reporter.pack(event, &order, &mut self.packed) {
                 continue;
-            };
+            }
+            let report =
+                StoredMessage { is_packed: true, ..execution_report(&self.packed, command.stamp) };
             let factor = if command.may_change_phases() { BURST_FACTOR } else { 1 };
-            let copies = std::iter::repeat_n(report, sessions.len());
-            for (session, report) in sessions.iter_mut().zip(copies) {
+            for session in sessions {
                 session.push(report, self.kept_max.saturating_mul(factor));
             }
+            self.packed.clear();
             self.changed[index] = order.account;
         }
         match event {
@@ -381,7 +403,7 @@ impl Store {
             }
             None => return,
         };
-        session.unreported.push((number, response.stored(command.stamp)));
+        session.unreported.push(Unreported::new(number, response.stored(command.stamp)));
     }
 
     fn update(
@@ -406,7 +428,7 @@ impl Store {
         let order = is_status.then(|| self.requested_order(update, reporter)).flatten();
         let Some(session) = self.owned_mut(command) else { return };
         session.next_inbound = session.next_inbound.max(command.request.saturating_add(1));
-        session.unreported.retain(|(number, _)| *number != update.responds_to);
+        session.unreported.retain(|unreported| unreported.request != update.responds_to);
         let mut report = |body: &[u8]| session.push(execution_report(body, stamp), kept_max);
         match update.action {
             FixSessionAction::OrderStatus => {
@@ -472,6 +494,6 @@ fn is_owner(connection: ConnectionId, session: &StoredSession) -> bool {
     session.owner.is_some_and(|it| it.connection == connection)
 }
 
-fn execution_report(body: &[u8], stamp: Stamp) -> StoredMessage {
+const fn execution_report(body: &[u8], stamp: Stamp) -> StoredMessage<'_> {
     StoredMessage::new(msg_type::EXECUTION_REPORT, body, stamp)
 }

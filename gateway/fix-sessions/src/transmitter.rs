@@ -138,10 +138,15 @@ impl Transmitter {
             self.is_finished = self.next < session.first_kept();
             return None;
         };
-        let (number, msg_type) = (self.next, message.msg_type.as_str());
+        let number = self.next;
         self.next += 1;
-        self.is_finished = msg_type == msg_type::LOGOUT;
-        Some(Transmit { number, msg_type, body: Cow::Borrowed(&message.body), first_sent: None })
+        self.is_finished = message.msg_type == msg_type::LOGOUT;
+        Some(Transmit {
+            number,
+            msg_type: message.msg_type,
+            body: message.text(),
+            first_sent: None,
+        })
     }
 }
 
@@ -154,12 +159,16 @@ impl Resend {
             return Transmit::not_kept(number..=self.last.min(session.first_kept() - 1));
         }
         self.has_reported_loss = false;
-        let resent = |number| {
-            session.message(number).filter(|it| !msg_type::is_gap_filled(it.msg_type.as_str()))
-        };
+        let resent =
+            |number| session.message(number).filter(|it| !msg_type::is_gap_filled(it.msg_type));
         if let Some(message) = resent(number) {
-            let (msg_type, body) = (message.msg_type.as_str(), Cow::Borrowed(&*message.body));
-            return Transmit { number, msg_type, body, first_sent: Some(message.stamp) };
+            let first_sent = Some(message.stamp);
+            return Transmit {
+                number,
+                msg_type: message.msg_type,
+                body: message.text(),
+                first_sent,
+            };
         }
         let mut kept = self.next.max(session.first_kept())..=self.last;
         self.next = kept.find(|it| resent(*it).is_some()).unwrap_or(self.last + 1);

@@ -17,28 +17,29 @@
 //!
 //! Format 2 lacks the time of the promotion, and format 1 also the ids and the time of the reset.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use protocol::saved::LoadError;
 use protocol::{AccountId, InstrumentId, OrderId, Sequence, Stamp, Text};
 use rustc_hash::FxHashMap;
 
-use super::{ConnectionId, Owner, Store, StoredSession};
+use super::message_queue::MessageQueue;
+use super::{ConnectionId, Owner, Store, StoredSession, Unreported};
 use crate::executed::{Executed, ExecutedIds, Generation};
 use crate::message::StoredMessage;
 
 const FORMAT: u32 = 3;
 
 #[derive(Default)]
-struct Writer {
+struct Writer<'a> {
     bytes: Vec<u8>,
-    /// The index of each body that was written and that sessions may share, by its address.
-    shared: FxHashMap<*const u8, u32>,
+    /// The index of each message that was written and that sessions may share, by its stamp, type and body.
+    shared: FxHashMap<(Stamp, &'a str, Cow<'a, [u8]>), u32>,
     bodies: u32,
 }
 
-impl Writer {
+impl<'a> Writer<'a> {
     fn number(&mut self, number: u32) {
         self.bytes.extend(number.to_le_bytes());
     }
@@ -49,22 +50,23 @@ impl Writer {
     }
 
     /// Writes the index of a message's body, and the message itself if this is its first use.
-    fn message(&mut self, message: &StoredMessage, may_be_shared: bool) {
+    fn message(&mut self, message: StoredMessage<'a>, may_be_shared: bool) {
+        let body = message.text();
         let mut index = self.bodies;
-        // Empty bodies have the same address.
-        if may_be_shared && !message.body.is_empty() {
-            index = *self.shared.entry(message.body.as_ptr()).or_insert(index);
+        if may_be_shared {
+            let content = (message.stamp, message.msg_type, body.clone());
+            index = *self.shared.entry(content).or_insert(index);
         }
         self.number(index);
         if index == self.bodies {
             self.bodies += 1;
             self.bytes.extend(message.stamp.0.to_le_bytes());
             self.counted(message.msg_type.as_bytes());
-            self.counted(&message.body);
+            self.counted(&body);
         }
     }
 
-    fn session(&mut self, account: AccountId, session: &StoredSession, is_alone: bool) {
+    fn session(&mut self, account: AccountId, session: &'a StoredSession, is_alone: bool) {
         self.number(account.0);
         self.counted(session.comp_id.as_bytes());
         self.number(session.next_inbound);
@@ -77,11 +79,11 @@ impl Writer {
             self.number(connection.number);
         }
         self.number(session.messages.len() as u32);
-        session.messages.iter().for_each(|it| self.message(it, !is_alone));
+        session.messages.iter().for_each(|message| self.message(message, !is_alone));
         self.number(session.unreported.len() as u32);
-        for (request, message) in &session.unreported {
-            self.number(*request);
-            self.message(message, false);
+        for unreported in &session.unreported {
+            self.number(unreported.request);
+            self.message(unreported.message(), false);
         }
         self.bytes.extend(session.started.0.to_le_bytes());
     }
@@ -101,7 +103,7 @@ impl Writer {
 
 struct Reader<'a> {
     rest: &'a [u8],
-    messages: Vec<StoredMessage>,
+    messages: Vec<StoredMessage<'a>>,
 }
 
 impl<'a> Reader<'a> {
@@ -122,14 +124,15 @@ impl<'a> Reader<'a> {
         Text::new(str::from_utf8(self.counted()?).ok()?).ok()
     }
 
-    fn message(&mut self) -> Option<StoredMessage> {
+    fn message(&mut self) -> Option<StoredMessage<'a>> {
         let index = self.number()? as usize;
         if index == self.messages.len() {
             let stamp = Stamp(u64::from_le_bytes(self.array()?));
-            let (msg_type, body) = (self.text()?, Bytes::copy_from_slice(self.counted()?));
-            self.messages.push(StoredMessage { msg_type, body, stamp });
+            let msg_type = str::from_utf8(self.counted()?).ok().filter(|text| text.len() <= 2)?;
+            let body = self.counted()?;
+            self.messages.push(StoredMessage::new(msg_type, body, stamp));
         }
-        self.messages.get(index).cloned()
+        self.messages.get(index).copied()
     }
 
     fn owner(&mut self, first_outbound: u32) -> Option<Owner> {
@@ -146,13 +149,18 @@ impl<'a> Reader<'a> {
             first_outbound => Some(self.owner(first_outbound)?),
         };
         let count = self.number().filter(|it| *it < next_outbound && next_inbound > 0)?;
-        let mut messages: VecDeque<_> =
-            (0..count).map(|_| self.message()).collect::<Option<_>>()?;
-        messages.drain(..messages.len().saturating_sub(kept_max));
-        let unreported = (0..self.number()?).map(|_| Some((self.number()?, self.message()?)));
+        let mut messages = MessageQueue::default();
+        for remaining in (0..count as usize).rev() {
+            let message = self.message()?;
+            if remaining < kept_max {
+                messages.push_back(message);
+            }
+        }
+        let unreported =
+            (0..self.number()?).map(|_| Some(Unreported::new(self.number()?, self.message()?)));
         let unreported = unreported.collect::<Option<_>>()?;
         let started = match format {
-            1 => messages.front().map_or(Stamp(0), |it| it.stamp),
+            1 => messages.get(0).map_or(Stamp(0), |it| it.stamp),
             _ => Stamp(u64::from_le_bytes(self.array()?)),
         };
         let session = StoredSession {

@@ -189,7 +189,15 @@ impl ClientApi for Connections {
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
-        if self.store.needs(event) || self.has_connections() {
+        // These are more than half of all events, and concern no session.
+        let is_irrelevant = matches!(
+            event,
+            Event::CommandBegan(_)
+                | Event::BalanceChanged(_)
+                | Event::BookChanged(_)
+                | Event::Trade(_)
+        );
+        if (self.store.needs(event) || self.has_connections()) && !is_irrelevant {
             self.apply_to_sessions(event, command, views);
         }
     }

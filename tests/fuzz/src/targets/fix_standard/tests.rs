@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use accounts::{Accounts, Kept};
 use fix::{Message, shown, tag};
-use fix_sessions::{SESSIONS_PER_ACCOUNT_MAX, Store};
+use fix_sessions::{ReportedOrders, Reporter, SESSIONS_PER_ACCOUNT_MAX, Store};
 use marketdata::{History, Market};
 use protocol::event::CommandBegan;
 use protocol::fix_session::{CompId, FIX_CONNECTION_IDS, FixSessionAction, FixSessionUpdated};
@@ -243,6 +243,43 @@ fn reports_of_any_market_have_unique_ids_and_do_not_depend_on_retention() {
     check_reports(RandomLog::stocks(test_support::seed(), shape));
 }
 
+/// An order thread formats a report at once, and the store only for a resend. Few are kept, so that blocks are dropped.
+#[test]
+fn a_kept_report_has_the_text_that_was_sent() {
+    const KEPT_HERE: usize = 300;
+    let shape = Shape { instruments: 3, accounts: 1, open_orders: 60, ..Shape::default() };
+    let seed = test_support::seed();
+    for log in [RandomLog::extended(seed, shape), RandomLog::stocks(seed, shape)] {
+        let mut accounts = Accounts::new(Kept { closed_orders_max: 0, fills_max: 1 }, 0);
+        let mut market = Market::new(History::default());
+        let mut store = Store::new(KEPT_HERE);
+        let mut reported = ReportedOrders::default();
+        let mut sent = Vec::new();
+        log_on(&mut store, AccountId(1), "KEPT", 1_000_001);
+        log.play(6_000, |_, _, events| {
+            let Some(Event::CommandBegan(command)) = events.first() else { return };
+            for event in events.chunks(1) {
+                cluster::apply(event, command, (&mut accounts, &mut market, &mut store));
+                let reporter = Reporter { accounts: &accounts, market: &market, command };
+                for order in reported.of(&event[0]).filter(|order| order.account == AccountId(1)) {
+                    let mut text = Vec::new();
+                    if reporter.write(&event[0], &order, &mut text) {
+                        sent.push(text);
+                    }
+                }
+            }
+            accounts.settle();
+            let session = store.session(AccountId(1), &CompId::new("KEPT").unwrap()).unwrap();
+            let kept =
+                sent.iter().enumerate().skip(sent.len().saturating_sub(KEPT_HERE)).step_by(37);
+            for (index, text) in kept {
+                assert_eq!(shown(&session.message(index as u32 + 2).unwrap().text()), shown(text));
+            }
+        });
+        assert!(sent.len() > 3 * KEPT_HERE, "{}", sent.len());
+    }
+}
+
 fn check_reports(log: RandomLog) {
     let mut nodes = [0, 1_000].map(|closed_orders_max| {
         let accounts = Accounts::new(Kept { closed_orders_max, fills_max: 1 }, 0);
@@ -263,7 +300,7 @@ fn check_reports(log: RandomLog) {
             .filter_map(|(node, id)| nodes[node].2.session(id, &CompId::new("BOT").unwrap()));
         let messages =
             all.flat_map(|it| (2..it.next_outbound).map(|number| it.message(number).unwrap()));
-        messages.filter(|it| it.msg_type.as_str() == "8").map(|it| it.body.to_vec()).collect()
+        messages.filter(|it| it.msg_type == "8").map(|it| it.text().to_vec()).collect()
     };
     assert_eq!(bodies(0), bodies(1));
     let mut ids = BTreeSet::new();
