@@ -16,13 +16,15 @@ use crate::buffer::TableBuffer;
 use crate::database::Database;
 use crate::error::Error;
 use crate::initial_state::InitialState;
+use crate::pacer::{Paced, Pacer};
 use crate::rejected::CommandReader;
 use crate::save::{self, Progress};
 use crate::target::Target;
 
-/// A batch is written when it has this many rows.
-const ROWS_MAX: usize = 100_000;
-/// A batch is also written when it is this old.
+/// A batch is written when it has this many rows. Each batch rewrites the last page of every account and symbol, so
+/// large ones cost less.
+const ROWS_MAX: usize = 400_000;
+/// A batch is also written when it is this old, and the log has no further events.
 const BATCH_TIME: Duration = Duration::from_millis(500);
 /// A batch in which only time has passed is written when it is this old.
 const QUIET_TIME: Duration = Duration::from_secs(10);
@@ -100,6 +102,7 @@ pub fn follow(
         source,
         reporter,
         slot,
+        pacer: Pacer::new(source.readers.cursors.clone()),
         rows: 0,
         has_worked,
         logged: Vec::new(),
@@ -133,6 +136,7 @@ struct LogFollower<'a> {
     source: &'a Source,
     reporter: Reporter,
     slot: Option<ReaderSlot>,
+    pacer: Pacer,
     rows: u64,
     /// The database has accepted this report before.
     has_worked: bool,
@@ -172,6 +176,7 @@ impl LogFollower<'_> {
             let limit = durable_limit.limit(is_last);
             let (buffer, reader) = (&mut state.buffer, &mut state.reader);
             let read = reader.poll_below(limit, EVENTS_MAX, |seen| {
+                self.pacer.step();
                 buffer.fold(seen.event, seen.command);
                 Ok(())
             });
@@ -185,7 +190,7 @@ impl LogFollower<'_> {
             }
             let is_old = |since: Instant| since.elapsed() >= BATCH_TIME;
             let is_due = rows >= ROWS_MAX
-                || since.is_some_and(is_old)
+                || !has_read && since.is_some_and(is_old)
                 || written.elapsed() >= QUIET_TIME
                 || is_last && !has_read;
             if is_due && self.write(&mut state, database.as_mut())? {
@@ -224,7 +229,7 @@ impl LogFollower<'_> {
         commands.fill(&mut buffer.rejections, &buffer.names, sequence)?;
         let next = Progress { sequence, hash, stamp: buffer.stamp, ..*progress };
         let (from, rows) = ((!*is_empty).then_some(progress.sequence), buffer.len());
-        save::write(buffer, database, from, &next)?;
+        save::write(buffer, &mut Paced { database, pacer: &mut self.pacer }, from, &next)?;
         self.rows += rows as u64;
         (*progress, *is_empty) = (next, false);
         let positions = (reader.position(), commands.position());

@@ -10,6 +10,7 @@ mod futures;
 mod initial_state;
 mod migrate;
 mod names;
+mod pacer;
 mod postgres;
 pub mod read;
 mod rejected;
