@@ -133,16 +133,17 @@ impl Dialect {
         format!("SELECT {columns} FROM {}{only}{order}", self.rows_of(table))
     }
 
-    /// Inserts one row, whose values are the parameters. In a table whose rows can change, it replaces an
-    /// existing row.
-    pub(crate) fn insert(self, table: &Table) -> String {
+    /// SQLite: inserts rows, whose values are the parameters. In a table whose rows can change, they replace
+    /// existing rows.
+    pub(crate) fn insert(self, table: &Table, rows: usize) -> String {
         let columns = self.columns(table, |_| true);
-        let placeholders: Vec<_> = (1..=columns.len()).map(|index| format!("?{index}")).collect();
+        let row = format!("({})", vec!["?"; columns.len()].join(", "));
+        // After an error the whole transaction is rolled back, so the statement needs no journal of its own.
         format!(
-            "INSERT INTO {} ({}) VALUES ({}){}",
+            "INSERT OR FAIL INTO {} ({}) VALUES {}{}",
             self.rows_of(table),
             columns.join(", "),
-            placeholders.join(", "),
+            vec![row; rows].join(", "),
             self.replacing(table)
         )
     }

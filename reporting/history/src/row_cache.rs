@@ -15,6 +15,8 @@ pub(crate) struct RowCache<K, V> {
 struct Row<V> {
     value: V,
     is_changed: bool,
+    /// The database has a version of it.
+    is_stored: bool,
 }
 
 impl<K, V> Default for RowCache<K, V> {
@@ -26,7 +28,7 @@ impl<K, V> Default for RowCache<K, V> {
 impl<K: Copy + Eq + Hash + Ord, V> RowCache<K, V> {
     /// Adds a row that the database already has.
     pub(crate) fn load(&mut self, key: K, value: V) {
-        self.rows.insert(key, Row { value, is_changed: false });
+        self.rows.insert(key, Row { value, is_changed: false, is_stored: true });
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
@@ -35,8 +37,10 @@ impl<K: Copy + Eq + Hash + Ord, V> RowCache<K, V> {
 
     /// Adds a row, or replaces it.
     pub(crate) fn put(&mut self, key: K, value: V) {
-        let before = self.rows.insert(key, Row { value, is_changed: true });
-        if before.is_none_or(|before| !before.is_changed) {
+        if let Some(row) = self.change(key) {
+            *row = value;
+        } else {
+            self.rows.insert(key, Row { value, is_changed: true, is_stored: false });
             self.changed.push(key);
         }
     }
@@ -52,7 +56,11 @@ impl<K: Copy + Eq + Hash + Ord, V> RowCache<K, V> {
 
     /// Like `change`, but creates the row if it is missing.
     pub(crate) fn change_or(&mut self, key: K, new: impl FnOnce() -> V) -> &mut V {
-        let row = self.rows.entry(key).or_insert_with(|| Row { value: new(), is_changed: false });
+        let row = self.rows.entry(key).or_insert_with(|| Row {
+            value: new(),
+            is_changed: false,
+            is_stored: false,
+        });
         if !std::mem::replace(&mut row.is_changed, true) {
             self.changed.push(key);
         }
@@ -85,11 +93,19 @@ impl<K: Copy + Eq + Hash + Ord, V> RowCache<K, V> {
         self.changed.iter().filter_map(|key| Some((*key, &self.rows.get(key)?.value)))
     }
 
+    /// The rows that must be written and that were loaded or written before, or those that were not. Sorted by key.
+    pub(crate) fn changed_where_stored(&mut self, is_stored: bool) -> impl Iterator<Item = &V> {
+        self.changed.sort_unstable();
+        let rows = self.changed.iter().filter_map(|key| self.rows.get(key));
+        rows.filter(move |row| row.is_stored == is_stored).map(|row| &row.value)
+    }
+
     /// Marks all rows as written. Of the changed rows it keeps only those that may change again.
     pub(crate) fn mark_written(&mut self, is_kept: impl Fn(&K, &V) -> bool) {
         for key in self.changed.drain(..) {
             if let Some(row) = self.rows.get_mut(&key) {
                 row.is_changed = false;
+                row.is_stored = true;
                 if !is_kept(&key, &row.value) {
                     self.rows.remove(&key);
                 }
@@ -116,5 +132,9 @@ mod tests {
         assert_eq!(rows.changed_len(), 0);
         *rows.change(9).unwrap() = "d";
         assert_eq!(rows.changed().collect::<Vec<_>>(), [(9, &"d")]);
+        rows.put(5, "e");
+        rows.put(6, "f");
+        assert_eq!(rows.changed_where_stored(true).collect::<Vec<_>>(), [&"e", &"d"]);
+        assert_eq!(rows.changed_where_stored(false).collect::<Vec<_>>(), [&"f"]);
     }
 }

@@ -98,12 +98,6 @@ pub(crate) struct Execution {
 }
 
 impl Execution {
-    /// Roughly the order of the table's key, so that neighbouring rows are written together.
-    pub(crate) fn sort_key(&self) -> (AccountId, InstrumentId, TradeId, bool) {
-        let OrderFilled { account, instrument, trade, is_maker, .. } = self.event;
-        (account, instrument, trade, is_maker)
-    }
-
     pub(crate) fn row<'a>(&self, names: &'a Names) -> [Value<'a>; 17] {
         let it = &self.event;
         [
@@ -234,10 +228,6 @@ pub(crate) struct Money {
 }
 
 impl Entry {
-    pub(crate) fn sort_key(&self) -> (AccountId, AssetId, Sequence, u32) {
-        (self.account, self.asset, self.at.sequence, self.line)
-    }
-
     pub(crate) fn row<'a>(&self, names: &'a Names) -> [Value<'a>; 12] {
         [
             names.account(self.account).into(),

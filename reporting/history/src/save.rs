@@ -21,6 +21,9 @@ use crate::rows::{self, Day, FuturesDay, Instrument, List, Money, Prices, reason
 use crate::tables::*;
 use crate::value::{Row, unless_zero};
 
+/// An order id is never used again, so a new order replaces no row. Both databases write such rows faster.
+const NEW_ORDERS: Table = Table { is_append_only: true, ..ORDERS };
+
 /// The part of the log that the tables contain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Progress {
@@ -109,13 +112,15 @@ fn write_changed(buffer: &mut TableBuffer, database: &mut dyn Database) -> Resul
             put(&rows::account(event, *created, *updated))
         })
     })?;
-    database.write(&ORDERS, &mut |put| {
-        orders.changed().try_for_each(|(_, order)| {
-            let rejection = order.refusal.map(reason_text).unwrap_or_default();
-            let expire_date = unless_zero(order.details().expire_date).map(day_text);
-            put(&rows::order(order, names, &rejection, expire_date.as_deref()))
-        })
-    })?;
+    for (table, is_stored) in [(&ORDERS, true), (&NEW_ORDERS, false)] {
+        database.write(table, &mut |put| {
+            orders.changed_where_stored(is_stored).try_for_each(|order| {
+                let rejection = order.refusal.map(reason_text).unwrap_or_default();
+                let expire_date = unless_zero(order.details().expire_date).map(day_text);
+                put(&rows::order(order, names, &rejection, expire_date.as_deref()))
+            })
+        })?;
+    }
     database.write(&ORDER_LISTS, &mut |put| {
         lists.changed().try_for_each(|(_, list)| put(&list.row(names)))
     })?;
@@ -149,8 +154,10 @@ fn write_changed(buffer: &mut TableBuffer, database: &mut dyn Database) -> Resul
 fn write_new(buffer: &mut TableBuffer, database: &mut dyn Database) -> Result<(), Error> {
     let TableBuffer { names, executions, trades, ledger, transfers, rejections, .. } = buffer;
     let (prevented, amendments) = (&buffer.prevented, &buffer.amendments);
-    executions.sort_unstable_by_key(|it| it.sort_key());
-    ledger.sort_unstable_by_key(|it| it.sort_key());
+    // In the order of their keys, rows go to the same page in turn. The sort is stable, so ids keep rising.
+    trades.sort_by_cached_key(|(trade, _)| trade.instrument);
+    executions.sort_by_cached_key(|fill| (fill.event.account, fill.event.instrument));
+    ledger.sort_by_cached_key(|entry| (entry.account, entry.asset));
     database.write(&TRADES, &mut |put| {
         trades.iter().try_for_each(|(it, at)| put(&rows::trade(it, *at, names)))
     })?;

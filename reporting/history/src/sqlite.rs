@@ -4,12 +4,14 @@
 //! process holds on it. The next program to close the database would then delete the write-ahead log that
 //! this process still writes to.
 
+mod inserter;
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rusqlite::types::ValueRef;
-use rusqlite::{Connection, ErrorCode, OpenFlags, Statement, TransactionBehavior};
+use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
 
 use crate::database::{Database, Put};
 use crate::ddl::Dialect;
@@ -17,13 +19,17 @@ use crate::error::Error;
 use crate::migrate;
 use crate::tables::{Kind, PROGRESS, SCHEMA_VERSION, TABLES, Table};
 use crate::value::{Row, Value};
+use inserter::Inserter;
 
 /// Marks the file as a report: "OCRP".
 pub(crate) const APPLICATION_ID: i32 = 0x4f43_5250;
 /// The longest wait for another program's transaction.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
-/// The pages of 4 KiB per checkpoint, and the size of the page cache.
+/// Of a new file. Larger pages take fewer system calls, but a small batch then writes more bytes.
+const PAGE_BYTES: u32 = 8_192;
 const CHECKPOINT_PAGES: u32 = 16_384;
+/// The write-ahead log keeps up to this size. It covers a checkpoint and a large batch, because growing again is slow.
+const WAL_BYTES_MAX: u32 = 256 << 20;
 const CACHE_KIB: u32 = 64 << 10;
 
 /// An error of SQLite.
@@ -60,11 +66,12 @@ impl Sqlite {
     fn configure(&self) -> Result<(), Cause> {
         let connection = &self.connection;
         connection.busy_timeout(BUSY_TIMEOUT)?;
+        connection.pragma_update(None, "page_size", PAGE_BYTES)?;
         connection.pragma_update(None, "journal_mode", "wal")?;
         // Rows must be durable here before retention removes their events from the log.
         connection.pragma_update(None, "synchronous", "full")?;
         connection.pragma_update(None, "wal_autocheckpoint", CHECKPOINT_PAGES)?;
-        connection.pragma_update(None, "journal_size_limit", i64::from(CHECKPOINT_PAGES) * 4096)?;
+        connection.pragma_update(None, "journal_size_limit", WAL_BYTES_MAX)?;
         connection.pragma_update(None, "cache_size", -i64::from(CACHE_KIB))
     }
 
@@ -248,37 +255,14 @@ impl Database for Sqlite {
         table: &'static Table,
         fill: &mut dyn FnMut(&mut Put<'_>) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let text = Dialect::Sqlite.insert(table);
-        let statement = self.connection.prepare(&text);
-        let mut statement = statement.map_err(|error| self.failure(&error))?;
-        fill(&mut |row| {
-            for (index, value) in (1..).zip(row) {
-                bind(&mut statement, index, *value).map_err(|error| self.failure(&error))?;
-            }
-            statement.raw_execute().map(drop).map_err(|error| self.failure(&error))
-        })
+        let mut inserter = Inserter::new(&self.connection, table);
+        fill(&mut |row| inserter.add(row).map_err(|error| self.failure(&error)))?;
+        inserter.finish().map_err(|error| self.failure(&error))
     }
 
     fn commit(&mut self) -> Result<(), Error> {
         self.connection.execute_batch("COMMIT").map_err(|error| self.failure(&error))
     }
-}
-
-fn bind(statement: &mut Statement<'_>, index: usize, value: Value<'_>) -> Result<(), Cause> {
-    let value = match value {
-        Value::None => ValueRef::Null,
-        Value::Text(text) => ValueRef::Text(text.as_bytes()),
-        Value::Integer(value) | Value::Number(value) | Value::Time(value) => {
-            ValueRef::Integer(value)
-        }
-        Value::Flag(value) => ValueRef::Integer(value.into()),
-        // `i64::MIN` is stored as text, because the view takes its absolute value, which would overflow.
-        Value::Amount(value) => match i64::try_from(value) {
-            Ok(value) if value != i64::MIN => ValueRef::Integer(value),
-            _ => return statement.raw_bind_parameter(index, value.to_string()),
-        },
-    };
-    statement.raw_bind_parameter(index, value)
 }
 
 /// Returns `None` if the value is not as this build writes it.
