@@ -21,7 +21,7 @@ use tracing::warn;
 use crate::arguments::days_since_1970;
 use crate::data_folder;
 use crate::discovery::DEFAULT_FOLDER;
-use crate::report_check::check_belongs;
+use crate::report_check::{check_belongs, warn_if_behind};
 use crate::which_exchange::{Purpose, data_flag};
 
 #[derive(Debug, Args)]
@@ -74,10 +74,14 @@ impl From {
         }
         if (self.url.is_empty() || self.data.is_some())
             && let Ok(folder) = Folder::open(&data)
-            && let Err(error) = check_belongs(&target, &folder)
-            && matches!(error.downcast_ref(), Some(history::Error::Mismatch { .. }))
         {
-            bail!("{error}. To read it anyway, name it with --database alone");
+            if let Err(error) = check_belongs(&target, &folder)
+                && matches!(error.downcast_ref(), Some(history::Error::Mismatch { .. }))
+            {
+                bail!("{error}. To read it anyway, name it with --database alone");
+            }
+            // The query itself reports a database that cannot be read, and needs no log.
+            let _ = warn_if_behind(&target, &folder, &data);
         }
         Ok(target)
     }

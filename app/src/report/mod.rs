@@ -1,5 +1,6 @@
 //! Reports: `outcry run report`, and the same on a thread of `serve`.
 
+pub(crate) mod backlog;
 mod beginning;
 pub(crate) mod serving;
 

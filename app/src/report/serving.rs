@@ -87,7 +87,9 @@ impl RunningReport {
         let deadline = Instant::now() + FINISH_MAX + RESPONSE_MAX;
         while !thread.is_finished() {
             if Instant::now() > deadline {
-                warn!("the report's database does not respond; the next start goes on");
+                warn!(
+                    "the report's database is behind or does not respond; the next start goes on"
+                );
                 return Ok(());
             }
             thread::sleep(POLL_INTERVAL);

@@ -58,6 +58,7 @@ pub(super) fn with_node(
             durability,
             data: data.clone(),
             report_failure: Arc::clone(&run.report_failure),
+            backlog_warning: Arc::clone(&run.backlog_warning),
             has_pending_changes: Arc::clone(&run.has_pending_changes),
         }),
         store: Box::new(DataFolder {
@@ -123,6 +124,7 @@ struct NodeMonitor {
     /// The folder of the logs.
     data: PathBuf,
     report_failure: Arc<OnceLock<String>>,
+    backlog_warning: Arc<parking_lot::Mutex<Option<String>>>,
     has_pending_changes: Arc<AtomicBool>,
 }
 
@@ -175,7 +177,9 @@ impl NodeStatus for NodeMonitor {
                 };
             }
         };
+        let backlog_warning = self.backlog_warning.lock().clone();
         let warnings = [
+            backlog_warning.as_deref(),
             self.report_failure.get().map(String::as_str),
             node.lacks_descriptors().then_some(descriptors::SHORTAGE),
             node.is_log_damaged().then_some(DAMAGED_SEGMENT),

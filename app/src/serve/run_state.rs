@@ -4,6 +4,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
 use node::LogGap;
+use parking_lot::Mutex;
 
 /// Each run begins with a new one.
 #[derive(Default)]
@@ -16,6 +17,8 @@ pub(super) struct RunState {
     pub(super) itch: Option<(itch::publisher::Handle, itch::receiver::Addresses)>,
     /// Why the report has ended while the exchange goes on.
     pub(super) report_failure: Arc<OnceLock<String>>,
+    /// Set while the backlog of a report is about to fill the disk.
+    pub(super) backlog_warning: Arc<Mutex<Option<String>>>,
     /// In a cluster: the configuration has changes that are not applied yet.
     pub(super) has_pending_changes: Arc<AtomicBool>,
 }

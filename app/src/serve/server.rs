@@ -35,6 +35,7 @@ use super::supervisor::Supervisor;
 use super::view_snapshots::{FrozenViews, ViewSnapshots};
 use super::{cluster, demo, host, publishing, standby};
 use crate::logging::banner;
+use crate::report::backlog::BacklogWatch;
 use crate::report::serving::RunningReport;
 use crate::start_record::StartRecord;
 
@@ -61,6 +62,7 @@ pub(super) struct Server {
     fanout: Option<Fanout>,
     itch_publisher: Option<itch::publisher::Publisher>,
     reporter: Option<RunningReport>,
+    backlog_watch: BacklogWatch,
     is_new_demo: bool,
 }
 
@@ -116,6 +118,11 @@ impl Server {
             mirrors: mirrors.map(|(it, sources)| it.start(sources)).transpose()?,
             fanout: start_fanout(start, &pipeline)?,
             reporter,
+            backlog_watch: BacklogWatch::new(
+                start.data(),
+                &pipeline.readers,
+                Arc::clone(&pipeline.run.backlog_warning),
+            ),
             run: pipeline.run,
             running: pipeline.running,
             standby_links: pipeline.standby_links,
@@ -255,6 +262,7 @@ impl Server {
                 supervisor
                     .supervise(&self.running.handle(), || may_go_on(&self.running, signals))?;
             }
+            self.backlog_watch.poll();
             if signals.snapshot.swap(false, Ordering::AcqRel) {
                 self.running.request_snapshot();
             }

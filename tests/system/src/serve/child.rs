@@ -263,6 +263,23 @@ impl Setting {
     }
 }
 
+/// Returns a launcher whose program sees an empty file system of this size in the folder. Without one, the test is
+/// reported as skipped.
+pub(super) fn with_small_disk(folder: &Path, size_mib: u32) -> Option<Command> {
+    let script = format!(r#"mount -t tmpfs -o size={size_mib}m,mode=700 tmpfs "$0" && exec "$@""#);
+    let launcher = |folder: &Path| {
+        let mut launcher = Command::new("unshare");
+        launcher.args(["--map-root-user", "--mount", "sh", "-c", &script]).arg(folder);
+        launcher
+    };
+    let probe = launcher(&std::env::temp_dir()).arg("true").output();
+    if !probe.is_ok_and(|output| output.status.success()) {
+        test_support::skip("a full disk", "it needs `unshare --map-root-user --mount`");
+        return None;
+    }
+    Some(launcher(folder))
+}
+
 /// `NAME=value` lines; empty when there is no such file.
 pub(super) fn read_env(path: &Path) -> BTreeMap<String, String> {
     let text = fs::read_to_string(path).unwrap_or_default();

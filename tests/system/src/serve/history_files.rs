@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use outcry::copies;
 use protocol::random::Random;
@@ -14,7 +13,7 @@ use serde_json::{Value, json};
 use test_support::until;
 
 use super::api::{now_ms, rows, units};
-use super::child::{Server, Setting, command, output};
+use super::child::{Server, Setting, command, output, with_small_disk};
 use super::cluster::{begin, copy_key, is_ready, peer_addresses, setting, start_all};
 use super::http::Http;
 
@@ -348,27 +347,16 @@ fn a_fork_without_saved_views_has_the_history_of_its_whole_log() {
     model.check(&fork.start());
 }
 
-/// Returns a launcher whose program sees a file system of 8 MiB in this folder.
-fn with_small_disk(folder: &Path) -> Command {
-    let script = r#"mount -t tmpfs -o size=8m,mode=700 tmpfs "$0" && exec "$@""#;
-    let mut launcher = Command::new("unshare");
-    launcher.args(["--map-root-user", "--mount", "sh", "-c", script]).arg(folder);
-    launcher
-}
-
 /// Only the folder of the views is full, so trading goes on.
 #[test]
 fn a_full_disk_loses_no_history() {
     let folder = tempfile::tempdir().unwrap();
-    let probe = with_small_disk(folder.path()).arg("true").output();
-    if !probe.is_ok_and(|output| output.status.success()) {
-        return test_support::skip("a full disk", "it needs `unshare --map-root-user --mount`");
-    }
+    let Some(mut launcher) = with_small_disk(&folder.path().join("data/views"), 8) else { return };
     let setting = with_retention(with_small_limits(Setting::quiet(folder.path(), "")));
     let views = setting.data().join("views");
     let mut model = Model::new();
     setting.start().stop();
-    let mut server = setting.start_with(&mut with_small_disk(&views));
+    let mut server = setting.start_with(&mut launcher);
     let small_disk =
         PathBuf::from(format!("/proc/{}/root{}", server.process.id(), views.display()));
     let filler = small_disk.join("filler");

@@ -1,5 +1,6 @@
 //! Tests of reports. Whichever process is killed, the tables must match the log.
 
+mod behind;
 mod connections;
 mod continuity;
 mod futures;
