@@ -15,7 +15,7 @@ from support.wait import until
 
 PAGE = "README.md"
 # A new example on the page fails here, until it has a name and a test.
-SERVE, SECOND_TERMINAL, CERTIFY, BOT, DRILL, SERVE_FEEDS, SUBSCRIBE, EXEC, PYTEST, BACKTEST = (
+SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, SUBSCRIBE, CERTIFY, EXEC, PYTEST, BACKTEST = (
     text.replace("cargo run --release -- ", "outcry ")
     for _, text in blocks(PAGE, "sh")
     if not re.search("cargo xtask|pip install", text)
@@ -45,7 +45,6 @@ def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factor
 
     with terminal.serve(SERVE) as exchange:
         assert paste(SECOND_TERMINAL + "command -v outcry") == f"{terminal.folder}/target/release/outcry\n"
-        assert_printed(block(PAGE, "text", "certify"), paste(f"{SECOND_TERMINAL}! {CERTIFY}"))
         assert paste(SECOND_TERMINAL + BOT) == block(PAGE, "text", "bot")
         first_key = exchange.env["KEY_A"]
         # The full load would leave no CPU for the tests that run beside this one.
@@ -66,6 +65,7 @@ def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factor
 
         assert_printed(block(PAGE, "text", "subscription"), until(both_venues, "the books of both venues"))
         paste("outcry move SOLUSDT -1%; outcry requests --once; outcry deposit USDT=1; outcry fault list")
+        assert_printed(block(PAGE, "text", "certify"), paste(f"{SECOND_TERMINAL}! {CERTIFY}"))
         assert float(paste(EXEC).splitlines()[-1]) > 0
         (terminal.folder / "test_timeout.py").write_text(block(PAGE, "python"))
         assert "1 passed" in paste(PYTEST)

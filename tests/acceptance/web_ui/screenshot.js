@@ -7,13 +7,13 @@ import path from 'node:path';
 import { chromium } from 'playwright-core';
 import { Exchange } from './exchange.js';
 
-/** How long the demo's bots trade first, so that the list of trades is full. */
+/** How long the market runs first, so that the list of trades is full. */
 const TRADING_MS = 10_000;
-const ORDER = { symbol: 'BTCUSDT', quantity: '0.05' };
+const ORDER = { symbol: 'STK001', quantity: '50' };
 
 const [binary, file, port = '0'] = process.argv.slice(2);
 const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'outcry-screenshot-'));
-const exchange = new Exchange(binary, scratch, 'one');
+const exchange = new Exchange(binary, scratch, 'one', ['--stocks']);
 exchange.listen = `127.0.0.1:${port}`;
 const browser = await chromium.launch({
   executablePath: (process.env.PATH ?? '')
@@ -29,12 +29,12 @@ try {
   await page.goto(exchange.link);
   await page.waitForTimeout(TRADING_MS);
   const { bidPrice } = await (
-    await fetch(exchange.origin + '/api/v3/ticker/bookTicker?symbol=BTCUSDT')
+    await fetch(exchange.origin + '/api/v3/ticker/bookTicker?symbol=STK001')
   ).json();
-  const below = (share) => String(Math.round(bidPrice * (1 - share)));
+  const below = (share) => (bidPrice * (1 - share)).toFixed(2);
   const limit = { ...ORDER, side: 'BUY', type: 'LIMIT', timeInForce: 'GTC' };
   // A bot's orders: one is rejected, one is a stop, and one rests but gets a timeout as its response.
-  await exchange.send('A', 'order', { ...limit, price: below(0.001) + '.005' });
+  await exchange.send('A', 'order', { ...limit, price: below(0.001) + '5' });
   await exchange.send('A', 'order', { ...ORDER, side: 'SELL', type: 'STOP_LOSS', stopPrice: below(0.002) });
   const timeout = { on: 'order.place', account: 'demo-a', do: 'fail', as: 'timeout', executed: true };
   await exchange.admin('PUT', 'faults/timeout', timeout);
@@ -43,6 +43,8 @@ try {
   await page.check('[value=MARKET]');
   await page.click('#go');
   await page.check('[value=LIMIT]');
+  // Within a minute, a stock moves only by a tick.
+  await page.getByText('15m', { exact: true }).click();
   await page.waitForTimeout(2000);
   await page.screenshot({ path: file });
 } finally {
