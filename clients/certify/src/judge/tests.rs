@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::Outcome::{Failed, NotTried, Passed, Pending, Unclear};
 use super::{Check, Outcome};
 use crate::record::Closer;
+use crate::truth::Order;
 use script::{Script, error, order};
 
 /// A bot that has placed order 1 and was told -1007.
@@ -320,7 +321,13 @@ fn a_sale_of_more_than_was_bought_is_an_overdraw() {
     sell(&mut bought);
     check(bought.wait(60_000), Check::Overdraw, Failed, "tried to sell 1");
     bought.place(2, "b", "100").with(|it| it.is_buy = false).acknowledged();
-    check(&bought, Check::Overdraw, Passed, "corrected");
+    check(&bought, Check::Overdraw, Unclear, "may be another offer");
+    let net_of_commission = |order: &mut Order| {
+        order.is_buy = false;
+        order.quantity.0 -= order.quantity.0 / 1_000;
+    };
+    bought.wait(10).place(3, "c", "100").with(net_of_commission).acknowledged();
+    check(&bought, Check::Overdraw, Passed, "corrected that with #3");
     sell(&mut empty);
     check(&empty, Check::Overdraw, NotTried, "starting balance");
 }
