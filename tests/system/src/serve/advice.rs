@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::api::{Trader, now_ms};
 use super::child::{Server, Setting, command};
 use super::events::Events;
 use super::generated_market::steer;
@@ -88,9 +89,15 @@ fn what_binance_would_reject_is_listed_although_it_succeeds() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
     let key = server.key("demo-a", &["TRADE", "USER_DATA"]);
-    let mut trader = super::api::Trader::new(&server, &key);
-    trader.get("/api/v3/myLatency", &[]);
-    trader.get("/fapi/v1/openOrders", &[("reduce_only", "true")]);
+    let trader = Trader::new(&server, &key);
+    // The request log leaves out the user agent of outcry's own commands.
+    let headers = [("User-Agent", "bot"), ("X-MBX-APIKEY", key.key.as_str())];
+    for (path, parameters) in
+        [("/api/v3/myLatency", &[][..]), ("/fapi/v1/openOrders", &[("reduce_only", "true")])]
+    {
+        let target = format!("{path}?{}", trader.signed(parameters, now_ms()));
+        Http::new(&server.http).request("GET", &target, &headers, "").ok();
+    }
     server.logged_on(&key);
     let problems = server.admin("GET", "problems", &Value::Null).ok().to_string();
     assert_has(

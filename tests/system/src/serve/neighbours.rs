@@ -146,12 +146,15 @@ fn who_sends_nothing_but_nonsense_is_ended() {
         until(&format!("{request} is disconnected"), || is_ended(stream.get_mut()));
         bystander.ok("ping", &json!({}));
     }
-    let pong = || Message::Pong(b"x".to_vec().into());
-    for message in [|| Message::text("{"), || Message::binary(vec![1]), pong] {
+    let pong = Message::Pong(b"x".to_vec().into());
+    // Like Binance, the exchange closes at the first binary frame.
+    for (message, expected) in
+        [(Message::text("{"), 1008), (Message::binary(vec![1]), 1003), (pong, 1008)]
+    {
         let mut socket = Socket::open(&server.ws, "/ws-api/v3");
-        (0..MANY).find(|_| socket.try_send(message()).is_err());
+        (0..MANY).find(|_| socket.try_send(message.clone()).is_err());
         let (_, code, reason) = socket.until_closed();
-        assert!(matches!(code, 0 | 1008), "{code} {reason}");
+        assert!(code == 0 || code == expected, "{code} {reason}");
         bystander.ok("ping", &json!({}));
     }
     server.stop();

@@ -33,7 +33,7 @@ fn a_query_says_that_its_database_is_behind() {
         .signed(&server.key("demo-a", &["TRADE"]), "POST", "/api/v3/order", &order)
         .unwrap();
     server.stop();
-    let query = ["report", "query", "SELECT count(*) FROM orders"];
+    let query = ["report", "--sql", "SELECT count(*) FROM orders"];
     let output = run("behind", &query);
     assert!(output.contains("is behind the log"), "{output}");
 
