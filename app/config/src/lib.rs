@@ -91,6 +91,13 @@ pub fn parse(text: &str, name: &str) -> Result<Config, ConfigError> {
     read(Some((text, name)), [], &[], &reject, Names::OfFile)
 }
 
+/// Returns the text of a file with these tables. `Table::to_string` gives the same, but takes quadratic time.
+pub fn text_of(tables: &toml::Table) -> Result<String, toml::ser::Error> {
+    let mut text = toml::ser::Buffer::new();
+    serde::Serialize::serialize(tables, toml::Serializer::new(&mut text))?;
+    Ok(text.to_string())
+}
+
 /// Reads the layers: the file if there is one, the environment ([`environment`]), and flags as (key, value): `("log.durability", "sync")`.
 ///
 /// Paths in the file are relative to the file.

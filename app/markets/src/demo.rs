@@ -122,7 +122,7 @@ impl DemoMarket {
     pub fn configuration(&self) -> Result<Config> {
         let mut venue = self.venue()?;
         self.add_to(&mut venue)?;
-        Ok(config::parse(&venue.to_string(), "the demo's venue")?)
+        Ok(config::parse(&config::text_of(&venue)?, "the demo's venue")?)
     }
 
     /// Adds the symbols that `venue` lacks, and says for each of its symbols where its prices come from.

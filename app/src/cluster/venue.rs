@@ -205,14 +205,14 @@ impl Venue {
 
     /// As a start of `serve` would read it.
     pub(crate) fn config(&self) -> Result<Config> {
-        Ok(config::parse(&self.0.to_string(), "the venue of the nodes")?)
+        Ok(config::parse(&config::text_of(&self.0)?, "the venue of the nodes")?)
     }
 
     /// Writes the configuration of one node; `settings` are sections of its own.
     pub(crate) fn write(&self, path: &Path, settings: Table) -> Result<()> {
         let mut merged = self.0.clone();
         merged.extend(settings);
-        demo::write_private(&store::Disk, path, &merged.to_string())
+        demo::write_private(&store::Disk, path, &config::text_of(&merged)?)
     }
 }
 
