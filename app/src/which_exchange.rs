@@ -97,7 +97,14 @@ fn fitting_here(mut here: Vec<Exchange>, purpose: Purpose) -> Vec<Exchange> {
                 let may_be_meant = purpose == Purpose::Copy || !other.is_running;
                 !default.is_running && !other.has_default_folder() && is_later && may_be_meant
             };
-            [default].into_iter().chain(here.iter().filter(is_rival)).cloned().collect()
+            let rivals = here.iter().filter(is_rival);
+            let mut fitting = Vec::from_iter([default].into_iter().chain(rivals).cloned());
+            // As in 0.7, a demo with its data outside the working folder does not compete with the default folder.
+            if fitting[1..].iter().all(|other| other.is_demo() && other.folder.is_absolute()) {
+                announce(&fitting, purpose);
+                fitting.truncate(1);
+            }
+            fitting
         }
         _ if !running.is_empty() => fitting_running(running, purpose),
         _ => {

@@ -70,6 +70,8 @@ BELOW = Exchange(8084, "projects/bot", "outcry-data", DEMO)
 OWN_ELSEWHERE = Exchange(8085, "../venue", "own", "")
 OF_TEST = Exchange(8086, "../test", "data", f"{DEMO} --set data.private=true")
 THIRD = Exchange(8087, "../third", "outcry-data", DEMO)
+DEMO_OUTSIDE = Exchange(8088, ".", "../demo-data", DEMO)
+OWN_OUTSIDE = Exchange(8089, ".", "../own-data", "")
 # It has the address that a command could assume.
 ELSEWHERE = Exchange(8080, "../other", "outcry-data", DEMO)
 
@@ -98,6 +100,8 @@ SITUATIONS = {
     "as in 0.6: a project below": Situation([DEFAULT], [BELOW], *[STOPPED] * 3, DEFAULT, DEFAULT),
     "as in 0.6: a second demo": Situation([], [DEFAULT, SECOND], *[DEFAULT] * 5),
     "only the second demo runs": Situation([DEFAULT], [SECOND], *[SECOND] * 4, SEVERAL),
+    "as in 0.7: a demo with its data outside": Situation([DEFAULT], [DEMO_OUTSIDE], *[DEMO_OUTSIDE] * 4, DEFAULT),
+    "an own one with its data outside": Situation([DEFAULT], [OWN_OUTSIDE], *[OWN_OUTSIDE] * 2, NAME_IT, OWN_OUTSIDE, SEVERAL),
     "an own exchange": Situation([], [OWN, ELSEWHERE], OWN, OWN, NAME_IT, OWN, OWN),
     "an own one that is stopped": Situation([OWN], [ELSEWHERE], *[STOPPED] * 3, OWN, OWN),
     "an own one and a demo": Situation([], [OWN, DEFAULT], DEFAULT, SEVERAL, SEVERAL, DEFAULT, DEFAULT),
