@@ -15,13 +15,13 @@ use crate::value::Row;
 const WINDOW: Duration = Duration::from_millis(250);
 /// With fewer commands a second, the reporter needs little time, and other programs are what keeps a machine busy.
 const HEAVY_RATE: u128 = 5_000;
-/// The reporter runs freely if the others leave this many percent of a core.
-const SPARE_PERCENT_MIN: u32 = 120;
+/// This many percent of a core stay idle, because orders wait long for a machine that is almost fully used.
+const RESERVE_PERCENT: u32 = 60;
+/// The reporter always gets this many percent of a core.
+const SHARE_PERCENT_MIN: u32 = 5;
 /// Where the idle time is not known, a machine with this many cores has one to spare.
 const CORES_MIN: usize = 4;
 const SLICE: Duration = Duration::from_micros(150);
-/// A pause is this many times as long as the work before it, so the reporter always gets its share.
-const PAUSE_FACTOR: u32 = 5;
 const PAUSE_MAX: Duration = Duration::from_millis(500);
 const STEPS_PER_CHECK: u32 = 32;
 
@@ -30,7 +30,7 @@ pub(crate) struct Pacer {
     cores: usize,
     steps: u32,
     window_began: Load,
-    yields: bool,
+    share_percent: u32,
     slice_began: Instant,
     /// This thread's CPU time then.
     worked: Duration,
@@ -54,14 +54,18 @@ impl Load {
         }
     }
 
-    fn needs_all_cores(self, earlier: Load, cores: usize) -> bool {
+    /// How many percent of a core the reporter may use.
+    fn share_percent(self, earlier: Load, cores: usize) -> u32 {
         let elapsed = self.time - earlier.time;
         let commands = u128::from(self.commands.saturating_sub(earlier.commands));
-        let has_spare_core = match self.spare.zip(earlier.spare) {
-            Some((now, before)) => now.saturating_sub(before) * 100 >= elapsed * SPARE_PERCENT_MIN,
-            None => cores >= CORES_MIN,
+        if commands * 1_000 < HEAVY_RATE * elapsed.as_millis() {
+            return 100;
+        }
+        let Some((now, before)) = self.spare.zip(earlier.spare) else {
+            return if cores >= CORES_MIN { 100 } else { SHARE_PERCENT_MIN };
         };
-        commands * 1_000 >= HEAVY_RATE * elapsed.as_millis() && !has_spare_core
+        let spare_percent = (now.saturating_sub(before) * 100).div_duration_f64(elapsed) as u32;
+        spare_percent.saturating_sub(RESERVE_PERCENT).clamp(SHARE_PERCENT_MIN, 100)
     }
 }
 
@@ -71,7 +75,7 @@ impl Pacer {
             cores: thread::available_parallelism().map_or(1, usize::from),
             steps: 0,
             window_began: Load::now(&cursors),
-            yields: false,
+            share_percent: 100,
             slice_began: Instant::now(),
             worked: cpu_time::of_this_thread(),
             cursors,
@@ -91,12 +95,13 @@ impl Pacer {
         let before = std::mem::replace(&mut self.worked, cpu_time::of_this_thread());
         if self.window_began.time.elapsed() >= WINDOW {
             let load = Load::now(&self.cursors);
-            self.yields = load.needs_all_cores(self.window_began, self.cores);
+            self.share_percent = load.share_percent(self.window_began, self.cores);
             self.window_began = load;
         }
         // A sleep on a virtual clock would last until a bot moves that clock.
-        if self.yields && !platform::virtual_clock::is_in_use() {
-            thread::sleep(PAUSE_MAX.min(self.worked.saturating_sub(before) * PAUSE_FACTOR));
+        if self.share_percent < 100 && !platform::virtual_clock::is_in_use() {
+            let work = self.worked.saturating_sub(before);
+            thread::sleep(PAUSE_MAX.min(work * (100 - self.share_percent) / self.share_percent));
         }
         self.slice_began = Instant::now();
     }
@@ -153,22 +158,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_yields_only_to_heavy_trading_without_a_spare_core() {
+    fn under_heavy_trading_it_takes_only_spare_time_but_never_none() {
         let start = Load { time: Instant::now(), commands: 0, spare: Some(Duration::ZERO) };
-        for (commands, spare_ms, cores, yields) in [
-            (43_000, Some(700), 2, true),
-            (43_000, Some(2_700), 4, false),
-            (100, Some(0), 2, false),
-            (43_000, None, 2, true),
-            (43_000, None, 8, false),
+        for (commands, spare_ms, cores, share) in [
+            (43_000, Some(0), 2, 5),
+            (43_000, Some(700), 2, 10),
+            (15_000, Some(1_100), 2, 50),
+            (43_000, Some(2_700), 4, 100),
+            (100, Some(0), 2, 100),
+            (43_000, None, 2, 5),
+            (43_000, None, 8, 100),
         ] {
             let time = start.time + Duration::from_secs(1);
             let load = Load { time, commands, spare: spare_ms.map(Duration::from_millis) };
-            assert_eq!(
-                load.needs_all_cores(start, cores),
-                yields,
-                "{commands} {spare_ms:?} {cores}"
-            );
+            assert_eq!(load.share_percent(start, cores), share, "{commands} {spare_ms:?} {cores}");
         }
     }
 }
