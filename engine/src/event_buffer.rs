@@ -11,6 +11,8 @@ use protocol::{Event, EventRecord, Record};
 const CAPACITY_MIN: usize = 2 << 10;
 /// A buffer that has grown beyond this gives its memory back when it is cleared.
 const CAPACITY_KEPT_MAX: usize = 1 << 20;
+/// A large buffer reserves this many times its size, so that it is seldom copied. Unused pages cost no memory.
+const RESERVE_FACTOR: usize = 8;
 
 /// Events in the order in which they happened. Its owner logs, hashes or decodes them, and then clears it.
 ///
@@ -54,7 +56,11 @@ impl EventBuffer {
     /// Makes room up to `end`, and returns the bytes between the last record and there.
     #[inline(never)]
     fn grow(&mut self, end: usize) -> &mut [u8] {
-        self.bytes.resize((2 * end).max(CAPACITY_MIN), 0);
+        let length = end + end.clamp(CAPACITY_MIN, CAPACITY_KEPT_MAX);
+        if end > CAPACITY_KEPT_MAX && length > self.bytes.capacity() {
+            self.bytes.reserve_exact(RESERVE_FACTOR * end);
+        }
+        self.bytes.resize(length, 0);
         &mut self.bytes[self.length..end]
     }
 
