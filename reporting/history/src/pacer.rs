@@ -64,7 +64,8 @@ impl Load {
         let Some((now, before)) = self.spare.zip(earlier.spare) else {
             return if cores >= CORES_MIN { 100 } else { SHARE_PERCENT_MIN };
         };
-        let spare_percent = (now.saturating_sub(before) * 100).div_duration_f64(elapsed) as u32;
+        let spare_percent =
+            (now.saturating_sub(before).as_micros() * 100 / elapsed.as_micros()) as u32;
         spare_percent.saturating_sub(RESERVE_PERCENT).clamp(SHARE_PERCENT_MIN, 100)
     }
 }
