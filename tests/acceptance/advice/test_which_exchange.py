@@ -101,7 +101,9 @@ SITUATIONS = {
     "as in 0.6: a second demo": Situation([], [DEFAULT, SECOND], *[DEFAULT] * 5),
     "only the second demo runs": Situation([DEFAULT], [SECOND], *[SECOND] * 4, SEVERAL),
     "as in 0.7: a demo with its data outside": Situation([DEFAULT], [DEMO_OUTSIDE], *[DEMO_OUTSIDE] * 4, DEFAULT),
-    "an own one with its data outside": Situation([DEFAULT], [OWN_OUTSIDE], *[OWN_OUTSIDE] * 2, NAME_IT, OWN_OUTSIDE, SEVERAL),
+    "an own one with its data outside": Situation(
+        [DEFAULT], [OWN_OUTSIDE], *[OWN_OUTSIDE] * 2, NAME_IT, OWN_OUTSIDE, SEVERAL
+    ),
     "an own exchange": Situation([], [OWN, ELSEWHERE], OWN, OWN, NAME_IT, OWN, OWN),
     "an own one that is stopped": Situation([OWN], [ELSEWHERE], *[STOPPED] * 3, OWN, OWN),
     "an own one and a demo": Situation([], [OWN, DEFAULT], DEFAULT, SEVERAL, SEVERAL, DEFAULT, DEFAULT),
