@@ -3,6 +3,7 @@
 use crate::order_manager::ledger::Row;
 use crate::order_manager::stops::Stops;
 use crate::order_manager::trailing::TrailingStops;
+use crate::paged::Paged;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use protocol::futures::*;
@@ -62,7 +63,7 @@ impl Contract {
 }
 
 /// An account's positions and settings on one contract. Arrays of three are indexed by `PositionSide`.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Holding {
     pub(crate) account: AccountId,
     pub(crate) instrument: InstrumentId,
@@ -159,7 +160,7 @@ pub(crate) struct Futures {
     pub(crate) wallets: BTreeMap<AssetId, AssetName>,
     /// Indexed by account id. It ends with the last account that has used futures.
     pub(crate) accounts: Vec<FuturesAccount>,
-    pub(crate) holdings: Vec<Holding>,
+    pub(crate) holdings: Paged<Holding, 16, 256>,
     pub(crate) algos: BTreeMap<AlgoId, Algo>,
     /// The number of algo orders ever accepted.
     pub(crate) algos_accepted: u64,

@@ -7,8 +7,7 @@ use crate::matching::ladder::Ladder;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase, Slab};
 use crate::order_manager::divisor::Divisor;
-use crate::prefetch::prefetch;
-use alloc::vec::Vec;
+use crate::paged::Paged;
 use protocol::{Amount, Price, Quantity, Side};
 
 /// One price level, as published in market data.
@@ -58,12 +57,16 @@ impl Queue {
     }
 }
 
+/// Their parts are small, because each of thousands of books may have a few levels.
+type Queues = Paged<Queue, 64, 4_096>;
+type FreeQueues = Paged<u32, 64, 4_096>;
+
 /// **Invariants:** a level exists exactly while orders rest at it, and its totals are the sums of those
 /// orders. The book is never crossed between commands, except during an auction.
 #[derive(Debug)]
 pub(crate) struct Book {
-    queues: Vec<Queue>,
-    free: Vec<u32>,
+    queues: Queues,
+    free: FreeQueues,
     /// By side.
     ladders: [Ladder; 2],
 }
@@ -84,8 +87,8 @@ impl Book {
             tick => Divisor::new(tick),
         };
         Book {
-            queues: Vec::new(),
-            free: Vec::new(),
+            queues: Paged::default(),
+            free: Paged::default(),
             ladders: [Side::Buy, Side::Sell].map(|side| Ladder::new(side, grid)),
         }
     }
@@ -105,7 +108,7 @@ impl Book {
 
     #[inline(always)]
     pub(crate) fn prefetch_queue(&self, queue: u32) {
-        prefetch(&self.queues, queue as usize);
+        self.queues.prefetch(queue as usize);
     }
 
     #[inline(always)]
@@ -262,7 +265,7 @@ impl Book {
 }
 
 #[inline(always)]
-fn add_queue(queues: &mut Vec<Queue>, free: &mut Vec<u32>, queue: Queue) -> u32 {
+fn add_queue(queues: &mut Queues, free: &mut FreeQueues, queue: Queue) -> u32 {
     match free.pop() {
         Some(at) => {
             queues[at as usize] = queue;

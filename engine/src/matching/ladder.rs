@@ -8,6 +8,7 @@
 
 use crate::order_manager::divisor::{Divisor, gcd};
 use crate::order_manager::table::NONE;
+use crate::paged::Paged;
 use crate::prefetch::prefetch;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -18,7 +19,10 @@ const PAGE: u64 = 64;
 /// The grid unit is checked again after this many new pages, plus half the number of existing pages.
 const PAGES_BETWEEN_CHECKS: usize = 64;
 
-#[derive(Debug)]
+/// The page cache grows no further, because it is filled again each time. A book with more pages searches the map more often.
+const CACHED_PAGES_MAX: usize = 1 << 14;
+
+#[derive(Debug, Clone)]
 struct Page {
     number: u64,
     /// A bit for each level that exists.
@@ -54,8 +58,8 @@ pub(crate) struct Ladder {
     grid: Divisor,
     best: u32,
     best_key: u64,
-    pages: Vec<Page>,
-    free: Vec<u32>,
+    pages: Paged<Page, 8, 256>,
+    free: Paged<u32, 64, 256>,
     by_number: BTreeMap<u64, u32>,
     page_cache: Vec<CachedPage>,
     /// Pages opened since the grid unit was last checked.
@@ -72,8 +76,8 @@ impl Ladder {
             grid,
             best: NONE,
             best_key: u64::MAX,
-            pages: Vec::new(),
-            free: Vec::new(),
+            pages: Paged::default(),
+            free: Paged::default(),
             by_number: BTreeMap::new(),
             page_cache: Vec::new(),
             pages_opened: 0,
@@ -157,8 +161,8 @@ impl Ladder {
     }
 
     fn remember(&mut self, cached: CachedPage) {
-        if self.page_cache.len() < 2 * self.by_number.len() {
-            let length = (4 * self.by_number.len()).next_power_of_two().max(16);
+        if self.page_cache.len() < CACHED_PAGES_MAX.min(2 * self.by_number.len()) {
+            let length = (4 * self.by_number.len()).next_power_of_two().clamp(16, CACHED_PAGES_MAX);
             self.page_cache.clear();
             self.page_cache.resize(length, NO_PAGE);
             for (number, page) in &self.by_number {

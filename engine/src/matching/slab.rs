@@ -5,8 +5,7 @@ use crate::matching::order_index::OrderIndex;
 use crate::order_manager::chains::{Chains, Links};
 use crate::order_manager::ledger::Row;
 use crate::order_manager::table::{NONE, mix};
-use crate::prefetch::prefetch;
-use alloc::vec::Vec;
+use crate::paged::Paged;
 use core::hint::cold_path;
 use core::ops::Range;
 use protocol::{
@@ -144,7 +143,7 @@ const EMPTY_ORDER: Order = Order {
 /// The order entries, and the factor that hashes their ids.
 #[derive(Debug)]
 struct SlabEntries {
-    orders: Vec<Order>,
+    orders: Paged<Order>,
     /// Odd, and unpredictable for clients.
     factor: u64,
 }
@@ -197,7 +196,9 @@ impl Default for Slab {
 
 impl Slab {
     pub(crate) fn with_seed(seed: u64) -> Slab {
-        let entries = SlabEntries { orders: Vec::from([EMPTY_ORDER]), factor: mix(seed, 0, 0) | 1 };
+        let mut orders = Paged::default();
+        orders.push(EMPTY_ORDER);
+        let entries = SlabEntries { orders, factor: mix(seed, 0, 0) | 1 };
         Slab { entries, by_id: Chains::default(), free: OrderIndex::NONE }
     }
 
@@ -241,7 +242,7 @@ impl Slab {
 
     #[inline(always)]
     pub(crate) fn prefetch(&self, index: OrderIndex) {
-        prefetch(&self.entries.orders, index.0 as usize);
+        self.entries.orders.prefetch(index.0 as usize);
     }
 
     /// Returns the orders whose bit-reversed id hash lies in the range, in arbitrary order.
@@ -255,12 +256,9 @@ impl Slab {
         indexes.filter(|(order, _)| order.id != OrderId::NONE).map(|(_, index)| OrderIndex(index))
     }
 
-    /// Reserves room for twice this many orders, so that the next order after them causes no reallocation.
-    /// Returns the capacity.
-    pub(crate) fn reserve(&mut self, orders: usize) -> usize {
+    /// Sizes the table of ids for this many orders.
+    pub(crate) fn reserve(&mut self, orders: usize) {
         self.by_id.reserve(&mut self.entries, orders);
-        self.entries.orders.reserve(2 * orders);
-        self.entries.orders.capacity()
     }
 
     /// Adds an order whose id is not in the slab yet.

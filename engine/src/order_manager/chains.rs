@@ -3,23 +3,26 @@
 //! Nearly every command inserts or removes an order. An insert prepends to a chain and a removal unlinks from
 //! it, regardless of what else is in the table. The links are stored with the order's other fields. Data that
 //! is never removed uses a [`crate::order_manager::table`] instead.
+//!
+//! The table grows and shrinks by linear hashing: a few buckets at a time are split in two, or merged again. So no
+//! command moves more than a few orders, however many are open.
 
 use crate::matching::order_index::OrderIndex;
-use crate::prefetch::prefetch;
-use alloc::vec::Vec;
+use crate::paged::Paged;
 use core::ops::Range;
 
-/// Buckets of the smallest table.
-const BUCKETS_MIN: usize = 16;
+/// The buckets that are added or removed in one step, and those of the smallest table.
+const STEP_BUCKETS: usize = 64;
 
 /// The table grows when it has fewer buckets per entry than this, because each step along a chain costs a
-/// cache miss and a mispredicted branch.
-const BUCKETS_PER_ENTRY_MIN: usize = 4;
+/// cache miss and a mispredicted branch. A bucket that is not split yet has twice the entries of the others.
+const BUCKETS_PER_ENTRY_MIN: usize = 8;
 
 /// The table shrinks when it has more buckets per entry than this, because the state hash sweep visits all
 /// buckets of a range, even empty ones.
 const BUCKETS_PER_ENTRY_MAX: usize = 32;
-const _: () = assert!(BUCKETS_MIN <= BUCKETS_PER_ENTRY_MAX);
+// One step for each insert or removal must keep up with them.
+const _: () = assert!(BUCKETS_PER_ENTRY_MAX <= STEP_BUCKETS);
 
 /// The storage of the chain links.
 pub(crate) trait Links {
@@ -30,13 +33,23 @@ pub(crate) trait Links {
     fn hash(&self, index: OrderIndex) -> u32;
 }
 
-/// **Invariants:** the number of buckets is 0 or a power of two, and between 4 and 32 times the number of
-/// entries (or the minimum size). Each entry is in the chain of its hash exactly once.
-#[derive(Debug, Default)]
+/// **Invariants:** the number of buckets is a multiple of [`STEP_BUCKETS`]. Each entry is in the chain of its hash
+/// exactly once.
+#[derive(Debug)]
 pub(crate) struct Chains {
     /// The first entry of each chain.
-    first: Vec<OrderIndex>,
+    first: Paged<OrderIndex, 1_024, 262_144>,
+    /// The number of buckets, rounded up to a power of two, less one.
+    mask: usize,
     len: usize,
+}
+
+impl Default for Chains {
+    fn default() -> Chains {
+        let mut first = Paged::default();
+        first.extend_to(STEP_BUCKETS, OrderIndex::NONE);
+        Chains { first, mask: STEP_BUCKETS - 1, len: 0 }
+    }
 }
 
 impl Chains {
@@ -44,10 +57,11 @@ impl Chains {
         self.len
     }
 
-    /// The low bits of a hash.
-    #[inline]
+    /// The low bits of a hash. If their bucket does not exist yet, it is one bit less.
+    #[inline(always)]
     fn bucket(&self, hash: u32) -> usize {
-        hash as usize & self.first.len().wrapping_sub(1)
+        let split = hash as usize & self.mask;
+        core::hint::select_unpredictable(split < self.first.len(), split, split & self.mask >> 1)
     }
 
     /// Returns the entry in this hash's chain for which `is_match` is true.
@@ -58,7 +72,7 @@ impl Chains {
         hash: u32,
         is_match: impl Fn(OrderIndex) -> bool,
     ) -> Option<OrderIndex> {
-        let mut index = *self.first.get(self.bucket(hash))?;
+        let mut index = self.first(hash);
         while !index.is_none() {
             if is_match(index) {
                 return Some(index);
@@ -71,20 +85,19 @@ impl Chains {
     /// Prefetches the bucket of a hash.
     #[inline(always)]
     pub(crate) fn prefetch(&self, hash: u32) {
-        prefetch(&self.first, self.bucket(hash));
+        self.first.prefetch(self.bucket(hash));
     }
 
     /// Returns the first entry of a hash's chain, which is usually the wanted one.
     #[inline(always)]
     pub(crate) fn first(&self, hash: u32) -> OrderIndex {
-        self.first.get(self.bucket(hash)).copied().unwrap_or(OrderIndex::NONE)
+        self.first[self.bucket(hash)]
     }
 
-    /// Grows the table in one step to hold this many entries.
+    /// Grows the table to hold this many entries.
     pub(crate) fn reserve(&mut self, links: &mut impl Links, indexes: usize) {
-        let buckets = BUCKETS_PER_ENTRY_MIN * indexes;
-        if buckets > self.first.len() {
-            self.resize(links, buckets.next_power_of_two().max(BUCKETS_MIN));
+        while indexes > self.first.len() / BUCKETS_PER_ENTRY_MIN {
+            self.grow(links);
         }
     }
 
@@ -105,7 +118,7 @@ impl Chains {
     ) -> OrderIndex {
         debug_assert!(!index.is_none(), "the null index joins a chain");
         if self.len >= self.first.len() / BUCKETS_PER_ENTRY_MIN {
-            self.resize(links, (2 * self.first.len()).max(BUCKETS_MIN));
+            self.grow(links);
         }
         self.len += 1;
         self.put_first(hash, index)
@@ -118,21 +131,42 @@ impl Chains {
         core::mem::replace(&mut self.first[bucket], index)
     }
 
+    /// Adds buckets, and splits those that had their entries so far.
     #[cold]
     #[inline(never)]
-    fn resize(&mut self, links: &mut impl Links, length: usize) {
-        assert!(length < 1 << 31, "fewer than 2^28 open orders");
-        let mut moved = 0;
-        for first in core::mem::replace(&mut self.first, alloc::vec![OrderIndex::NONE; length]) {
-            let mut index = first;
-            while !index.is_none() {
-                let next = links.next(index);
-                links.set_next(index, self.put_first(links.hash(index), index));
-                index = next;
-                moved += 1;
-            }
+    fn grow(&mut self, links: &mut impl Links) {
+        let added = self.first.len()..self.first.len() + STEP_BUCKETS;
+        assert!(added.end <= 1 << 31, "fewer than 2^28 open orders");
+        self.first.extend_to(added.end, OrderIndex::NONE);
+        self.mask = added.end.next_power_of_two() - 1;
+        for bucket in added {
+            let chain =
+                core::mem::replace(&mut self.first[bucket & self.mask >> 1], OrderIndex::NONE);
+            self.put_all(links, chain);
         }
-        assert!(moved == self.len, "{moved} of {} entries are in a chain", self.len);
+    }
+
+    /// Removes the last buckets, and merges each with the one from which it was split.
+    #[cold]
+    #[inline(never)]
+    fn shrink(&mut self, links: &mut impl Links) {
+        let length = self.first.len() - STEP_BUCKETS;
+        let chains: [_; STEP_BUCKETS] = core::array::from_fn(|offset| self.first[length + offset]);
+        self.first.truncate(length);
+        self.mask = length.next_power_of_two() - 1;
+        for chain in chains {
+            self.put_all(links, chain);
+        }
+    }
+
+    /// Puts each entry of a chain that is in no bucket into the bucket of its hash.
+    #[inline]
+    fn put_all(&mut self, links: &mut impl Links, mut index: OrderIndex) {
+        while !index.is_none() {
+            let next = links.next(index);
+            links.set_next(index, self.put_first(links.hash(index), index));
+            index = next;
+        }
     }
 
     /// Removes an entry from the chain of its hash.
@@ -155,8 +189,8 @@ impl Chains {
             }
             links.set_next(before, next);
         }
-        if self.first.len() / BUCKETS_PER_ENTRY_MAX > self.len.max(1) {
-            self.resize(links, (self.first.len() / 4).max(BUCKETS_MIN));
+        if (self.first.len() - STEP_BUCKETS) / BUCKETS_PER_ENTRY_MAX > self.len {
+            self.shrink(links);
         }
     }
 
@@ -167,19 +201,19 @@ impl Chains {
         links: &'a impl Links,
         range: Range<u64>,
     ) -> impl Iterator<Item = OrderIndex> + 'a {
-        let bits = self.first.len().max(1).trailing_zeros();
+        // Every bucket of this many bits exists, and some are split by the next bit.
+        let bits = self.first.len().ilog2();
         let prefix = |reversed: u64| reversed >> (u32::BITS - bits);
-        let prefixes = match range.is_empty() {
-            true => 0..0,
-            false => prefix(range.start)..prefix(range.end - 1) + 1,
-        };
-        let first = move |prefix: u64| {
+        let prefixes =
+            if range.is_empty() { 0..0 } else { prefix(range.start)..prefix(range.end - 1) + 1 };
+        let buckets = move |prefix: u64| {
             // The high bits of the reversed hash are the reversed low bits, which select the bucket.
-            let low = (prefix as u32).reverse_bits() >> 1 >> (u32::BITS - 1 - bits);
-            self.first.get(low as usize)?.some()
+            let low = (prefix as u32).reverse_bits() as usize >> (u32::BITS - bits);
+            [low, low | 1 << bits]
         };
         prefixes
-            .filter_map(first)
+            .flat_map(buckets)
+            .filter_map(|bucket| self.first.get(bucket)?.some())
             .flat_map(|first| {
                 core::iter::successors(Some(first), |index| links.next(*index).some())
             })
@@ -192,6 +226,7 @@ mod tests {
     use super::*;
     use crate::order_manager::table::mix;
     use alloc::collections::BTreeSet;
+    use alloc::vec::Vec;
 
     /// Entries that are hashed by their index, with many collisions.
     struct Numbers(Vec<OrderIndex>);
@@ -250,7 +285,8 @@ mod tests {
                 false => chains[0].remove(&mut links[0], hash_of(index), index),
             }
             let before = chains[0].first.len();
-            assert!(before <= BUCKETS_PER_ENTRY_MAX * chains[0].len(), "{before} buckets");
+            let buckets_max = BUCKETS_PER_ENTRY_MAX * chains[0].len() + 2 * STEP_BUCKETS;
+            assert!(before <= buckets_max, "{before} buckets");
         }
         assert!(chains[0].first.len() * 16 <= buckets);
         assert_ne!(chains[0].first.len(), chains[1].first.len());
@@ -265,6 +301,38 @@ mod tests {
             });
             assert_eq!(large, small, "{range:?}");
         }
+    }
+
+    /// Counts the links that are changed.
+    struct Counted(Numbers, usize);
+
+    impl Links for Counted {
+        fn next(&self, index: OrderIndex) -> OrderIndex {
+            self.0.next(index)
+        }
+
+        fn set_next(&mut self, index: OrderIndex, next: OrderIndex) {
+            self.1 += 1;
+            self.0.set_next(index, next);
+        }
+
+        fn hash(&self, index: OrderIndex) -> u32 {
+            hash_of(index)
+        }
+    }
+
+    #[test]
+    fn no_insert_and_no_removal_moves_more_than_a_few_entries() {
+        let mut links = Counted(Numbers(alloc::vec![OrderIndex::NONE; 100_001]), 0);
+        let mut chains = Chains::default();
+        for change in [Chains::insert, Chains::remove] {
+            for index in (1..=100_000).map(OrderIndex) {
+                change(&mut chains, &mut links, hash_of(index), index);
+                let moved = core::mem::take(&mut links.1);
+                assert!(moved <= 2 * STEP_BUCKETS, "{moved} at {index:?}");
+            }
+        }
+        assert_eq!(chains.first.len(), STEP_BUCKETS);
     }
 
     #[test]

@@ -1,20 +1,28 @@
 //! The client order ids of recently closed orders. They stay reserved so that a request that is resent by
 //! mistake is not executed twice (docs/internals/rules.md §14).
 //!
-//! Ids are stored in the order in which they closed, and a hash table indexes them. No result depends on the
-//! layout of that table.
+//! Ids are stored in the order in which they closed, and hash tables index them. No result depends on the
+//! layout of those tables. An eviction only moves a number, and later commands remove a few evicted ids each. So no command
+//! waits for all ids of a busy second.
 
 use crate::order_manager::orders::Owner;
 use crate::order_manager::table::mix;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
+use core::ops::Range;
 use hashbrown::HashTable;
 use protocol::command::ClientOrderId;
 use protocol::record::encode;
 use protocol::{AccountId, InstrumentId, SECOND_NS, Stamp, record};
 
 /// Beyond this many ids, the oldest are evicted early.
-const IDS_MAX: usize = 1 << 22;
+const IDS_MAX: u64 = 1 << 22;
+const PAGE_IDS: u64 = 256;
+/// Each hash table doubles by itself, so no insert moves more than a small part of the ids.
+const SHARDS: usize = 1_024;
+/// The most evicted ids that are removed for each new one, and at each tick.
+const REMOVED_PER_ID: u64 = 2;
+const REMOVED_PER_TICK: u64 = 256;
 
 record! { 0x030d, length 12,
     /// The idempotency window, if one is set.
@@ -62,16 +70,60 @@ impl ClosedEntry {
     }
 }
 
-/// **Invariants:** `numbers` holds exactly the numbers of the entries of `closed` whose id is not empty.
+/// Entries that are numbered consecutively from the first one ever added.
+#[derive(Debug, Default)]
+struct Entries {
+    /// The first page has the entry `numbers.start`.
+    pages: VecDeque<Vec<ClosedEntry>>,
+    numbers: Range<u64>,
+}
+
+impl Entries {
+    fn page_of(&self, number: u64) -> usize {
+        (number / PAGE_IDS - self.numbers.start / PAGE_IDS) as usize
+    }
+
+    fn get(&self, number: u64) -> &ClosedEntry {
+        &self.pages[self.page_of(number)][(number % PAGE_IDS) as usize]
+    }
+
+    fn get_mut(&mut self, number: u64) -> &mut ClosedEntry {
+        let page = self.page_of(number);
+        &mut self.pages[page][(number % PAGE_IDS) as usize]
+    }
+
+    fn push(&mut self, entry: ClosedEntry) {
+        let page = self.page_of(self.numbers.end);
+        if page == self.pages.len() {
+            self.pages.push_back(Vec::with_capacity(PAGE_IDS as usize));
+        }
+        self.pages[page].push(entry);
+        self.numbers.end += 1;
+    }
+
+    fn remove_oldest(&mut self) {
+        self.numbers.start += 1;
+        if self.numbers.start.is_multiple_of(PAGE_IDS) {
+            self.pages.pop_front();
+        }
+    }
+}
+
+/// **Invariants:** `shards` hold exactly the numbers of the entries whose id is not empty.
 #[derive(Debug, Default)]
 pub(crate) struct ClosedClientIds {
     /// 0 disables the reservation.
     window_s: u32,
-    closed: VecDeque<ClosedEntry>,
-    /// The number of the oldest entry. Entries are numbered consecutively from the first one ever added.
-    first: u64,
-    numbers: HashTable<u64>,
+    entries: Entries,
+    /// The entries below this number are evicted. They are no part of the state.
+    evicted_below: u64,
+    /// Empty until the first id is reserved.
+    shards: Vec<HashTable<u64>>,
     hash: u64,
+}
+
+fn shard_of(hash: u32) -> usize {
+    hash as usize % SHARDS
 }
 
 /// Spreads a 32-bit hash over 64 bits, because the hash table uses both high and low bits.
@@ -109,62 +161,91 @@ impl ClosedClientIds {
         now.0 >= closed.at.0.saturating_add(u64::from(self.window_s) * SECOND_NS)
     }
 
+    /// The numbers of the entries that are not evicted.
+    fn kept(&self) -> Range<u64> {
+        self.evicted_below..self.entries.numbers.end
+    }
+
+    fn is_in_order(&self, closed: Stamp) -> bool {
+        self.kept().next_back().is_none_or(|last| self.entries.get(last).at <= closed)
+    }
+
     /// Evicts the ids whose window has expired.
     pub(crate) fn pass_time(&mut self, now: Stamp) {
-        while self.closed.front().is_some_and(|oldest| self.is_expired(oldest, now)) {
-            self.evict_oldest();
+        self.evict_expired(now);
+        self.remove_evicted(REMOVED_PER_TICK);
+    }
+
+    /// The entries are sorted by time, so the search can take growing steps.
+    fn evict_expired(&mut self, now: Stamp) {
+        let mut step = 1;
+        while step > 0 {
+            let last = self.evicted_below + step - 1;
+            if self.kept().contains(&last) && self.is_expired(self.entries.get(last), now) {
+                self.evicted_below = last + 1;
+                step *= 2;
+            } else {
+                step /= 2;
+            }
         }
     }
 
-    fn evict_oldest(&mut self) {
-        let Some(oldest) = self.closed.pop_front() else { return };
-        let number = self.first;
-        self.first += 1;
-        if !oldest.text.is_empty() {
-            let found = self.numbers.find_entry(spread(oldest.hash), |at| *at == number);
-            let removed = found.map(|it| it.remove()).is_ok();
-            assert!(removed, "the closed name {} is in no table", oldest.text);
+    fn remove_evicted(&mut self, count_max: u64) {
+        let first = self.entries.numbers.start;
+        for number in first..self.evicted_below.min(first + count_max) {
+            let ClosedEntry { text, hash, .. } = self.entries.get(number);
+            if !text.is_empty() {
+                let shard = &mut self.shards[shard_of(*hash)];
+                let found = shard.find_entry(spread(*hash), |other| *other == number);
+                let is_removed = found.map(|found| found.remove()).is_ok();
+                assert!(is_removed, "the closed name {text} is in no table");
+            }
+            self.entries.remove_oldest();
         }
     }
 
     /// Returns when the order with this id closed, if that was within the window.
     pub(crate) fn find(&self, name: &ClientIdKey<'_>, now: Stamp) -> Option<Stamp> {
-        let entry = |at: &u64| &self.closed[(at - self.first) as usize];
-        let found = self.numbers.find(spread(name.hash), |at| entry(at).is(name))?;
-        Some(entry(found)).filter(|closed| !self.is_expired(closed, now)).map(|closed| closed.at)
+        let is_match = |number: &u64| self.entries.get(*number).is(name);
+        let number = *self.shards.get(shard_of(name.hash))?.find(spread(name.hash), is_match)?;
+        let closed = self.entries.get(number);
+        let is_reserved = number >= self.evicted_below && !self.is_expired(closed, now);
+        is_reserved.then_some(closed.at)
     }
 
     /// Reserves the id of an order or list that has just closed.
     pub(crate) fn reserve(&mut self, name: &ClientIdKey<'_>, now: Stamp) {
-        self.pass_time(now);
+        self.evict_expired(now);
         self.free(name);
-        if self.closed.len() >= IDS_MAX {
-            self.evict_oldest();
+        if self.entries.numbers.end - self.evicted_below >= IDS_MAX {
+            self.evicted_below += 1;
         }
-        assert!(self.closed.back().is_none_or(|last| last.at <= now), "ids close out of order");
+        self.remove_evicted(REMOVED_PER_ID);
+        assert!(self.is_in_order(now), "ids close out of order");
         self.hash = mix(self.hash, name.hash.into(), now.0);
         let ClientIdKey { owner, hash, text, is_list } = *name;
         self.push(ClosedEntry { owner, text: *text, hash, is_list, at: now });
-        assert!(self.closed.len() <= IDS_MAX, "{} closed names", self.closed.len());
+        let count = self.entries.numbers.end - self.entries.numbers.start;
+        assert!(count <= IDS_MAX, "{count} closed names");
     }
 
     fn push(&mut self, closed: ClosedEntry) {
-        let number = self.first + self.closed.len() as u64;
-        self.closed.push_back(closed);
+        let number = self.entries.numbers.end;
+        self.entries.push(closed);
+        self.shards.resize_with(SHARDS, HashTable::new);
         if !closed.text.is_empty() {
-            let (all, first) = (&self.closed, self.first);
-            let hash_of = |at: &u64| spread(all[(at - first) as usize].hash);
-            self.numbers.insert_unique(spread(closed.hash), number, hash_of);
+            let hash_of = |number: &u64| spread(self.entries.get(*number).hash);
+            self.shards[shard_of(closed.hash)].insert_unique(spread(closed.hash), number, hash_of);
         }
     }
 
     /// Releases an id for immediate reuse.
     pub(crate) fn free(&mut self, name: &ClientIdKey<'_>) {
-        let (all, first) = (&mut self.closed, self.first);
-        let is_match = |at: &u64| all[(at - first) as usize].is(name);
-        if let Ok(found) = self.numbers.find_entry(spread(name.hash), is_match) {
+        let Some(shard) = self.shards.get_mut(shard_of(name.hash)) else { return };
+        let is_match = |number: &u64| self.entries.get(*number).is(name);
+        if let Ok(found) = shard.find_entry(spread(name.hash), is_match) {
             let (number, _) = found.remove();
-            all[(number - first) as usize].text = ClientOrderId::EMPTY;
+            self.entries.get_mut(number).text = ClientOrderId::EMPTY;
         }
     }
 
@@ -173,7 +254,8 @@ impl ClosedClientIds {
             return;
         }
         encode(&ClosedNamesState { window_s: self.window_s, hash: self.hash }, out);
-        for ClosedEntry { owner, text, is_list, at, .. } in &self.closed {
+        for number in self.kept() {
+            let ClosedEntry { owner, text, is_list, at, .. } = self.entries.get(number);
             let Owner { account, instrument } = *owner;
             let (name, is_list, closed) = (*text, *is_list, *at);
             encode(&ClosedNameState { account, instrument, name, is_list, closed }, out);
@@ -189,7 +271,7 @@ impl ClosedClientIds {
     pub(crate) fn restore_id(&mut self, state: &ClosedNameState, hash: u32) -> Option<()> {
         let ClosedNameState { account, instrument, name, is_list, closed } = *state;
         let owner = Owner { account, instrument };
-        let is_in_order = self.closed.back().is_none_or(|last| last.at <= closed);
+        let is_in_order = self.is_in_order(closed);
         is_in_order.then(|| self.push(ClosedEntry { owner, text: name, hash, is_list, at: closed }))
     }
 }
@@ -214,6 +296,28 @@ mod tests {
         ClientIdKey { owner: OWNER, hash: 7, text, is_list: false }
     }
 
+    fn indexed(names: &ClosedClientIds) -> usize {
+        names.shards.iter().map(HashTable::len).sum()
+    }
+
+    #[test]
+    fn many_ids_expire_at_once_and_are_removed_in_steps() {
+        let mut names = ClosedClientIds::default();
+        names.set_window(10, at(0));
+        let texts = Vec::from_iter((0..5_000).map(|number| text(&alloc::format!("{number}"))));
+        let key = |number: usize| ClientIdKey { hash: number as u32, ..of(&texts[number]) };
+        (0..5_000).for_each(|number| names.reserve(&key(number), at(1 + number as u64 / 4_000)));
+        names.pass_time(at(11));
+        assert_eq!(names.kept(), 4_000..5_000);
+        assert_eq!(indexed(&names), 5_000 - REMOVED_PER_TICK as usize);
+        names.set_window(60, at(11));
+        names.reserve(&key(3_998), at(11));
+        let found = [3_997, 3_998, 4_000].map(|number| names.find(&key(number), at(11)));
+        assert_eq!(found, [None, Some(at(11)), Some(at(2))]);
+        (0..20).for_each(|_| names.pass_time(at(12)));
+        assert_eq!((indexed(&names), names.entries.pages.len()), (1_001, 5));
+    }
+
     #[test]
     fn a_name_is_held_for_the_window_and_free_after_it() {
         let mut names = ClosedClientIds::default();
@@ -229,7 +333,7 @@ mod tests {
         assert_eq!(names.find(&of(&b), at(3)), Some(at(2)));
         assert_eq!(names.find(&ClientIdKey { is_list: true, ..of(&b) }, at(3)), None);
         names.pass_time(at(11));
-        assert_eq!((names.closed.len(), names.numbers.len()), (1, 1));
+        assert_eq!((names.kept().count(), indexed(&names)), (1, 1));
         names.free(&of(&b));
         assert_eq!(held(&names, 11), [false, false]);
         names.reserve(&of(&b), at(12));
@@ -243,7 +347,7 @@ mod tests {
         names.set_window(10, at(0));
         names.reserve(&of(&text("a")), at(1));
         names.set_window(0, at(2));
-        assert_eq!((names.closed.len(), names.numbers.len(), names.hash()), (0, 0, 0));
+        assert_eq!((names.kept().count(), indexed(&names), names.hash()), (0, 0, 0));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! includes the venue's own account, which is negative by the total that users have.
 
 use crate::order_manager::table::{Table, mix};
-use crate::prefetch::prefetch;
+use crate::paged::Paged;
 use alloc::vec::Vec;
 use core::hint::cold_path;
 use core::ops::Range;
@@ -75,7 +75,7 @@ impl Entry {
 /// removed.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
-    entries: Vec<Entry>,
+    entries: Paged<Entry>,
     by_key: Table,
     seed: u64,
 }
@@ -128,7 +128,7 @@ impl Ledger {
 
     #[inline(always)]
     pub(crate) fn prefetch(&self, row: Row) {
-        prefetch(&self.entries, row.0 as usize);
+        self.entries.prefetch(row.0 as usize);
     }
 
     pub(crate) fn balance(&self, account: AccountId, asset: AssetId) -> Balance {
@@ -218,7 +218,7 @@ impl Ledger {
 
     /// All balances, by account, then asset.
     pub(crate) fn sorted(&self) -> Vec<Entry> {
-        let mut entries = self.entries.clone();
+        let mut entries = Vec::from_iter(self.entries.iter().copied());
         entries.sort_unstable_by_key(|entry| (entry.account, entry.asset));
         entries
     }

@@ -8,6 +8,7 @@ use crate::order_manager::extra::Extra;
 use crate::order_manager::ledger::Row;
 use crate::order_manager::risk::DailyVolume;
 use crate::order_manager::table::{NONE, Table, mix};
+use crate::paged::Paged;
 use crate::prefetch::prefetch;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -92,7 +93,7 @@ impl OrderLinks {
     };
 }
 
-impl Links for Vec<OrderLinks> {
+impl Links for Paged<OrderLinks> {
     #[inline]
     fn next(&self, index: OrderIndex) -> OrderIndex {
         self[index.0 as usize].chained
@@ -177,14 +178,14 @@ impl OwnerOrders {
 #[derive(Debug, Default)]
 pub(crate) struct Orders {
     pub(crate) slab: Slab,
-    cold: Vec<OrderCold>,
-    extras: Vec<Extra>,
-    free_extras: Vec<u32>,
+    cold: Paged<OrderCold>,
+    extras: Paged<Extra>,
+    free_extras: Paged<u32>,
     /// Parallel to `extras`, as far as orders with details have needed it.
-    details: Vec<OrderDetails>,
-    links: Vec<OrderLinks>,
+    details: Paged<OrderDetails>,
+    links: Paged<OrderLinks>,
     by_client_id: Chains,
-    owners: Vec<OwnerOrders>,
+    owners: Paged<OwnerOrders>,
     by_owner: Table,
     /// From the log's genesis. Clients choose ids, so they must not be able to predict the hash.
     seed: u64,
@@ -224,7 +225,7 @@ impl Orders {
 
     #[inline(always)]
     pub(crate) fn prefetch_by_client_id(&self, hash: u32) {
-        prefetch(&self.links, self.by_client_id.first(hash).0 as usize);
+        self.links.prefetch(self.by_client_id.first(hash).0 as usize);
     }
 
     #[inline(always)]
@@ -240,21 +241,21 @@ impl Orders {
 
     #[inline(always)]
     pub(crate) fn prefetch_owned(&self, owner: u32) {
-        prefetch(&self.owners, owner as usize);
+        self.owners.prefetch(owner as usize);
     }
 
     /// Prefetches the links of the owner's last order. Returns `None` if there is no such owner.
     #[inline(always)]
     pub(crate) fn prefetch_last_of(&self, owner: u32) -> Option<&OwnerOrders> {
         let owned = self.owners.get(owner as usize)?;
-        prefetch(&self.links, owned.last.0 as usize);
+        self.links.prefetch(owned.last.0 as usize);
         Some(owned)
     }
 
     /// Prefetches the first cache line of the cold part.
     #[inline(always)]
     pub(crate) fn prefetch_counts(&self, index: OrderIndex) {
-        prefetch(&self.cold, index.0 as usize);
+        self.cold.prefetch(index.0 as usize);
     }
 
     /// Prefetches both cache lines of the cold part.
@@ -268,7 +269,7 @@ impl Orders {
     #[inline(always)]
     pub(crate) fn prefetch_entry(&self, index: OrderIndex) {
         self.slab.prefetch(index);
-        prefetch(&self.links, index.0 as usize);
+        self.links.prefetch(index.0 as usize);
     }
 
     #[inline(always)]
@@ -284,8 +285,8 @@ impl Orders {
         self.slab.prefetch(order.older);
         self.slab.prefetch(order.younger);
         let ties = self.links[index.0 as usize];
-        prefetch(&self.links, ties.previous.0 as usize);
-        prefetch(&self.links, ties.next.0 as usize);
+        self.links.prefetch(ties.previous.0 as usize);
+        self.links.prefetch(ties.next.0 as usize);
         self.by_client_id.prefetch(ties.client_id_hash);
     }
 
@@ -390,7 +391,7 @@ impl Orders {
 
     /// Returns all owners that ever had an order, sorted.
     pub(crate) fn owners(&self) -> Vec<OwnerOrders> {
-        let mut owners = self.owners.clone();
+        let mut owners = Vec::from_iter(self.owners.iter().copied());
         owners.sort_unstable_by_key(|owned| owned.owner);
         owners
     }
@@ -454,8 +455,8 @@ impl Orders {
     /// The order must have an `Extra`.
     pub(crate) fn set_details(&mut self, index: OrderIndex, details: &OrderDetails) {
         self.extra_mut(index).expect("an order with details has an extra").has_details = true;
-        self.details.resize(self.extras.len(), OrderDetails::NONE);
         let at = self.get(index).extra as usize;
+        self.details.extend_to(at + 1, OrderDetails::NONE);
         self.details[at] = *details;
     }
 
@@ -545,11 +546,9 @@ impl Orders {
         all
     }
 
-    /// Reserves room for this many orders.
+    /// Sizes the hash tables for this many orders.
     pub(crate) fn reserve(&mut self, orders: usize) {
-        let capacity = self.slab.reserve(orders);
-        self.cold.reserve(capacity);
-        self.links.reserve(capacity);
+        self.slab.reserve(orders);
         self.by_client_id.reserve(&mut self.links, orders);
     }
 
@@ -633,8 +632,8 @@ impl Orders {
     /// Extends the parallel arrays. The null index also gets a cold part and links, which are meaningless.
     #[cold]
     fn add_entry(&mut self, index: OrderIndex, request: &OrderRequest) {
-        self.cold.resize(index.0 as usize + 1, OrderCold::new(request, self.now));
-        self.links.resize(index.0 as usize + 1, OrderLinks::NONE);
+        self.cold.extend_to(index.0 as usize + 1, OrderCold::new(request, self.now));
+        self.links.extend_to(index.0 as usize + 1, OrderLinks::NONE);
     }
 
     #[inline(always)]

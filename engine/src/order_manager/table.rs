@@ -1,56 +1,65 @@
-//! An insert-only hash index. It uses open addressing in one flat array, so a lookup touches one cache line.
+//! An insert-only hash index. It uses open addressing, so a lookup touches one cache line of cells.
 //!
 //! A cell holds a hash and an index; the caller compares the entry at that index with its key. Data that must
 //! be removed uses [`crate::order_manager::chains`] instead. No result depends on the order of insertion.
 
 use crate::prefetch::prefetch;
-use alloc::vec::Vec;
-use core::ops::Range;
+use alloc::boxed::Box;
+use core::ops::{Range, RangeInclusive};
 
 /// The null index.
 pub(crate) const NONE: u32 = u32::MAX;
 
 const EMPTY: u64 = u64::MAX;
 
-/// Cells of the smallest table.
-const CELLS_MIN: usize = 16;
+/// Cells of the smallest shard.
+const CELLS_MIN: usize = 8;
 
-/// **Invariants:** the number of cells is 0 or a power of two, and at most half of them are full. No cell is
-/// empty between a full cell and the home cell of its hash.
-#[derive(Debug, Default)]
+/// The high bits of a hash that select its shard. Each shard doubles by itself, so no insert moves more than a small
+/// part of the table.
+const SHARD_BITS: u32 = 8;
+/// The other bits.
+const REST_BITS: u32 = u32::BITS - SHARD_BITS;
+
+#[derive(Debug)]
 pub(crate) struct Table {
-    /// The hash in the upper half, the index in the lower.
-    cells: Vec<u64>,
-    len: usize,
-    /// A hash shifted right by this many bits is its home cell.
-    shift: u32,
+    shards: Box<[Shard; 1 << SHARD_BITS]>,
+}
+
+impl Default for Table {
+    fn default() -> Table {
+        Table { shards: Box::new(core::array::from_fn(|_| Shard::default())) }
+    }
 }
 
 impl Table {
-    #[inline]
-    fn home(&self, hash: u32) -> usize {
-        (hash >> self.shift) as usize
+    #[inline(always)]
+    fn shard(&self, hash: u32) -> &Shard {
+        &self.shards[(hash >> REST_BITS) as usize]
     }
 
     #[inline(always)]
     pub(crate) fn prefetch(&self, hash: u32) {
-        prefetch(&self.cells, self.home(hash));
+        let shard = self.shard(hash);
+        prefetch(&shard.cells, shard.home(hash));
     }
 
     /// Guesses the index for prefetching. It is right if the entry is in its home cell or the next one.
     #[inline(always)]
     pub(crate) fn guess(&self, hash: u32) -> u32 {
-        let cell = |at: usize| self.cells.get(self.home(hash) + at).copied().unwrap_or(EMPTY);
+        let shard = self.shard(hash);
+        let cell = |at: usize| shard.cells.get(shard.home(hash) + at).copied().unwrap_or(EMPTY);
         core::hint::select_unpredictable((cell(0) >> 32) as u32 == hash, cell(0), cell(1)) as u32
     }
 
     /// Returns the index under this hash for which `is_match` is true.
     #[inline(always)]
     pub(crate) fn find(&self, hash: u32, is_match: impl Fn(u32) -> bool) -> Option<u32> {
-        let mask = self.cells.len().wrapping_sub(1);
-        let mut at = self.home(hash);
+        let shard = self.shard(hash);
+        let mask = shard.cells.len().wrapping_sub(1);
+        let mut at = shard.home(hash);
         loop {
-            let cell = *self.cells.get(at & mask)?;
+            let cell = *shard.cells.get(at & mask)?;
             if (cell >> 32) as u32 == hash && cell != EMPTY && is_match(cell as u32) {
                 return Some(cell as u32);
             }
@@ -65,11 +74,41 @@ impl Table {
     #[inline]
     pub(crate) fn insert(&mut self, hash: u32, index: u32) {
         assert!(index != NONE, "the null index cannot be inserted");
-        if 2 * (self.len + 1) > self.cells.len() {
-            self.grow();
+        let shard = &mut self.shards[(hash >> REST_BITS) as usize];
+        if 2 * (shard.len as usize + 1) > shard.cells.len() {
+            shard.grow();
         }
-        self.len += 1;
-        self.put(u64::from(hash) << 32 | u64::from(index));
+        shard.len += 1;
+        shard.put(u64::from(hash) << 32 | u64::from(index));
+    }
+
+    /// Returns the indexes whose hash lies in the range, in arbitrary order. The range must end at or before
+    /// 2^32.
+    pub(crate) fn in_hash_range(&self, hashes: Range<u64>) -> impl Iterator<Item = u32> + '_ {
+        let shards = hashes.start >> REST_BITS..hashes.end.div_ceil(1 << REST_BITS);
+        shards.flat_map(move |shard| {
+            let start = hashes.start.max(shard << REST_BITS);
+            let last = hashes.end.min((shard + 1) << REST_BITS) - 1;
+            self.shards[shard as usize].in_hash_range(start as u32..=last as u32)
+        })
+    }
+}
+
+/// **Invariants:** the number of cells is 0 or a power of two, and at most half of them are full. No cell is
+/// empty between a full cell and the home cell of its hash.
+#[derive(Debug, Default)]
+struct Shard {
+    /// The hash in the upper half, the index in the lower.
+    cells: Box<[u64]>,
+    len: u32,
+    /// The rest of a hash, shifted right by this many bits, is its home cell.
+    shift: u32,
+}
+
+impl Shard {
+    #[inline]
+    fn home(&self, hash: u32) -> usize {
+        (hash << SHARD_BITS >> self.shift) as usize
     }
 
     #[inline]
@@ -86,23 +125,21 @@ impl Table {
     #[inline(never)]
     fn grow(&mut self) {
         let length = (2 * self.cells.len()).max(CELLS_MIN);
-        assert!(length < 1 << 30, "fewer than 2^29 entries");
+        assert!(length <= 1 << REST_BITS, "fewer than 2^23 entries in a shard");
         self.shift = u32::BITS - length.trailing_zeros();
-        let cells = core::mem::replace(&mut self.cells, alloc::vec![EMPTY; length]);
+        let cells = core::mem::replace(&mut self.cells, alloc::vec![EMPTY; length].into());
         cells.into_iter().filter(|cell| *cell != EMPTY).for_each(|cell| self.put(cell));
     }
 
-    /// Returns the indexes whose hash lies in the range, in arbitrary order. The range must end at or before
-    /// 2^32.
-    pub(crate) fn in_hash_range(&self, hashes: Range<u64>) -> impl Iterator<Item = u32> + '_ {
+    fn in_hash_range(&self, hashes: RangeInclusive<u32>) -> impl Iterator<Item = u32> + '_ {
         let mask = self.cells.len().wrapping_sub(1);
-        let first = (hashes.start >> self.shift) as usize;
-        let last = (hashes.end >> self.shift) as usize;
+        let first = self.home(*hashes.start());
+        let last = self.home(*hashes.end());
         // Continue past the last home cell up to an empty cell, but wrap around at most once.
         let cells = (first..first + self.cells.len()).map(move |at| (at, self.cells[at & mask]));
         cells
             .take_while(move |(at, cell)| *at <= last || *cell != EMPTY)
-            .filter(move |(_, cell)| *cell != EMPTY && hashes.contains(&(cell >> 32)))
+            .filter(move |(_, cell)| *cell != EMPTY && hashes.contains(&((cell >> 32) as u32)))
             .map(|(_, cell)| cell as u32)
     }
 }
