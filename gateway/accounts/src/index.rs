@@ -8,19 +8,18 @@ use rustc_hash::FxHashMap;
 use triomphe::Arc;
 
 use crate::order::Order;
+use crate::shards::Shards;
 
 /// Consecutive ids share a page, so a new order's entry is in the cache. An order that outlives its neighbours keeps
 /// its page, which costs about as much as the order itself.
 const PAGE_ORDERS: usize = 32;
-/// The table has this many parts, so that growing one of them takes little time.
-const SHARDS: usize = 8;
 /// The most allocations of removed orders that are kept for new ones.
 const SPARE_MAX: usize = 1_024;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Orders {
     /// Pages by their number. None is empty.
-    shards: [FxHashMap<u64, Page>; SHARDS],
+    shards: Shards<FxHashMap<u64, Page>, 64>,
     /// The last one is the most likely to be in the cache.
     #[expect(clippy::vec_box, reason = "the allocations are what is kept")]
     spare: Vec<Box<Order>>,
@@ -48,10 +47,9 @@ impl FrozenOrders {
     }
 }
 
-/// The shard, the page and the entry of an order.
-const fn place(id: OrderId) -> (usize, u64, usize) {
-    let page = id.0 / PAGE_ORDERS as u64;
-    (page as usize % SHARDS, page, id.0 as usize % PAGE_ORDERS)
+/// The page and the entry of an order.
+const fn place(id: OrderId) -> (u64, usize) {
+    (id.0 / PAGE_ORDERS as u64, id.0 as usize % PAGE_ORDERS)
 }
 
 impl Orders {
@@ -63,19 +61,19 @@ impl Orders {
     /// The entry that points to an order, without reading it.
     #[inline]
     pub(crate) fn entry(&self, id: OrderId) -> Option<&Option<Box<Order>>> {
-        let (shard, page, entry) = place(id);
-        Some(&self.shards[shard].get(&page)?.orders[entry])
+        let (page, entry) = place(id);
+        Some(&self.shards.of(page).get(&page)?.orders[entry])
     }
 
     #[inline]
     pub(crate) fn get_mut(&mut self, id: OrderId) -> Option<&mut Order> {
-        let (shard, page, entry) = place(id);
-        Arc::make_mut(&mut self.shards[shard].get_mut(&page)?.orders)[entry].as_deref_mut()
+        let (page, entry) = place(id);
+        Arc::make_mut(&mut self.shards.of_mut(page).get_mut(&page)?.orders)[entry].as_deref_mut()
     }
 
     #[inline]
     pub(crate) fn insert(&mut self, order: Order) {
-        let (shard, page, entry) = place(order.id);
+        let (page, entry) = place(order.id);
         let order = match self.spare.pop() {
             Some(mut spare) => {
                 *spare = order;
@@ -83,7 +81,7 @@ impl Orders {
             }
             None => Box::new(order),
         };
-        let page = self.shards[shard].entry(page).or_default();
+        let page = self.shards.of_mut(page).entry(page).or_default();
         page.count += usize::from(Arc::make_mut(&mut page.orders)[entry].replace(order).is_none());
     }
 
@@ -94,7 +92,7 @@ impl Orders {
 
     pub(crate) fn freeze(&self) -> FrozenOrders {
         let mut pages = Vec::with_capacity(self.shards.iter().map(FxHashMap::len).sum());
-        for shard in &self.shards {
+        for shard in self.shards.iter() {
             // Plain reads wait for memory together, and the atomic increments below would wait one by one.
             black_box(shard.values().map(|page| Arc::count(&page.orders)).sum::<usize>());
             pages.extend(shard.iter().map(|(number, page)| (*number, Arc::clone(&page.orders))));
@@ -103,12 +101,12 @@ impl Orders {
     }
 
     pub(crate) fn remove(&mut self, id: OrderId) {
-        let (shard, number, entry) = place(id);
-        let Some(page) = self.shards[shard].get_mut(&number) else { return };
+        let (number, entry) = place(id);
+        let Some(page) = self.shards.of_mut(number).get_mut(&number) else { return };
         let Some(removed) = Arc::make_mut(&mut page.orders)[entry].take() else { return };
         page.count -= 1;
         if page.count == 0 {
-            self.shards[shard].remove(&number);
+            self.shards.of_mut(number).remove(&number);
         }
         if self.spare.len() < SPARE_MAX {
             self.spare.push(removed);

@@ -26,6 +26,7 @@ mod prefetch;
 mod retention;
 mod row_index;
 mod set_back;
+mod shards;
 mod snapshot;
 mod table;
 #[cfg(test)]
@@ -41,6 +42,7 @@ pub use page::{Owner, Page};
 pub use retention::Kept;
 pub use row_index::RowIndex;
 pub use set_back::set_time_back;
+pub use shards::Shards;
 pub use snapshot::FrozenAccounts;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -213,7 +215,7 @@ pub struct Accounts {
     seed: usize,
     accounts: AccountTable<Account>,
     /// Without history the spot balances are here, where one is found faster, and not in the accounts.
-    balances: FxHashMap<(AccountId, AssetId), Balance>,
+    balances: Shards<FxHashMap<(AccountId, AssetId), Balance>, 256>,
     names: HashMap<AccountName, AccountId>,
     pub keys: HashMap<ApiKey, Key, FxSeededState>,
     orders: Orders,
@@ -242,7 +244,7 @@ impl Accounts {
             retention,
             seed,
             accounts: AccountTable::new(),
-            balances: FxHashMap::default(),
+            balances: Shards::default(),
             names: HashMap::new(),
             keys: HashMap::with_hasher(FxSeededState::with_seed(seed)),
             orders: Orders::default(),
@@ -281,14 +283,15 @@ impl Accounts {
         }
         let mut accounts = AccountTable::new();
         self.iter().for_each(|account| accounts.add(account.id, copy(account)));
+        let mut balances = Shards::<FxHashMap<_, _>, _>::default();
+        for account in self.iter() {
+            let own =
+                account.balances.iter().map(|(asset, balance)| ((account.id, *asset), *balance));
+            balances.of_mut(account.id.0.into()).extend(own);
+        }
         Accounts {
             accounts,
-            balances: self
-                .iter()
-                .flat_map(|it| {
-                    it.balances.iter().map(|(asset, balance)| ((it.id, *asset), *balance))
-                })
-                .collect(),
+            balances,
             skipped_ids: self.skipped_ids,
             names: self.names.clone(),
             keys: self.keys.clone(),
@@ -325,6 +328,7 @@ impl Accounts {
     #[inline]
     pub fn balance(&self, account: &Account, asset: AssetId) -> Balance {
         self.balances
+            .of(account.id.0.into())
             .get(&(account.id, asset))
             .or_else(|| account.balances.get(&asset))
             .copied()
@@ -538,7 +542,8 @@ impl Accounts {
         account.updated = stamp;
         let balance = Balance { free: event.free, locked: event.locked };
         if self.history == History::None {
-            *self.balances.entry((event.account, event.asset)).or_default() = balance;
+            let shard = self.balances.of_mut(event.account.0.into());
+            *shard.entry((event.account, event.asset)).or_default() = balance;
         } else if let Some(known) = account.balances.get_mut(&event.asset) {
             *known = balance;
         } else {

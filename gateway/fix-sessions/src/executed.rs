@@ -2,6 +2,7 @@
 //! sessions, the replacement of an order, and its removal from the history.
 
 use std::cell::RefCell;
+use std::sync::Arc;
 
 use accounts::RowIndex;
 use protocol::{InstrumentId, OrderId};
@@ -25,11 +26,18 @@ pub(crate) struct ExecutedIds {
     pub(crate) generations: [Generation; 2],
 }
 
+/// A request with the [`id_hash`] of its ClOrdID.
+pub(crate) type Entry = (u64, Executed);
+
+const BLOCK_ENTRIES: usize = 512;
+
 /// Every order adds an id, and few are ever looked up. So they are only appended, and a search indexes the new ones.
-#[derive(Debug, Clone, Default)]
+/// Of equal ids the last one counts.
+#[derive(Debug, Default)]
 pub(crate) struct Generation {
-    /// Each with the [`id_hash`] of its ClOrdID. Of equal ids the last one counts.
-    pub(crate) requests: Vec<(u64, Executed)>,
+    /// The oldest first. A snapshot shares them, so market data does not wait for a copy.
+    full: Vec<Arc<Vec<Entry>>>,
+    newest: Vec<Entry>,
     index: RefCell<Option<RowIndex>>,
 }
 
@@ -45,36 +53,65 @@ impl ExecutedIds {
 
     #[inline]
     pub(crate) fn insert(&mut self, id: &[u8], executed: Executed) {
-        if self.generations[0].requests.len() >= EXECUTED_IDS_MIN {
-            self.generations.swap(0, 1);
-            self.generations[0].requests.clear();
-            self.generations[0].index.take();
+        if self.generations[0].len() >= EXECUTED_IDS_MIN {
+            self.generations[1] = std::mem::take(&mut self.generations[0]);
         }
-        self.generations[0].requests.push((id_hash(id), executed));
+        self.generations[0].push((id_hash(id), executed));
     }
 }
 
 impl Generation {
-    pub(crate) const fn of(requests: Vec<(u64, Executed)>) -> Generation {
-        Generation { requests, index: RefCell::new(None) }
+    #[inline]
+    pub(crate) fn len(&self) -> usize {
+        self.full.len() * BLOCK_ENTRIES + self.newest.len()
+    }
+
+    #[inline]
+    pub(crate) fn push(&mut self, entry: Entry) {
+        self.newest.push(entry);
+        if self.newest.len() == BLOCK_ENTRIES {
+            let next = Vec::with_capacity(BLOCK_ENTRIES);
+            self.full.push(Arc::new(std::mem::replace(&mut self.newest, next)));
+        }
+    }
+
+    fn entry(&self, number: usize) -> Entry {
+        let block = self.full.get(number / BLOCK_ENTRIES).map_or(&self.newest, Arc::as_ref);
+        block[number % BLOCK_ENTRIES]
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Entry> {
+        (0..self.len()).map(|number| self.entry(number))
     }
 
     fn get(&self, hash: u64) -> Option<Executed> {
-        let count = self.requests.len();
+        let count = self.len();
         let mut index = self.index.borrow_mut();
         index.take_if(|index| !index.can_cover(&(0..count as u64)));
         let index = index.get_or_insert_with(|| RowIndex::new(0, count));
-        for (hash, _) in &self.requests[index.end() as usize..] {
-            index.push(*hash);
+        for number in index.end() as usize..count {
+            let (hash, _) = self.entry(number);
+            index.push(hash);
         }
-        let mut candidates = index.candidates(hash).map(|number| self.requests[number as usize]);
+        let mut candidates = index.candidates(hash).map(|number| self.entry(number as usize));
         candidates.find(|(other, _)| *other == hash).map(|(_, executed)| executed)
+    }
+}
+
+/// The copy builds its own index, if it is ever searched.
+impl Clone for Generation {
+    fn clone(&self) -> Generation {
+        Generation {
+            full: self.full.clone(),
+            newest: self.newest.clone(),
+            index: RefCell::new(None),
+        }
     }
 }
 
 impl PartialEq for Generation {
     fn eq(&self, other: &Generation) -> bool {
-        self.requests == other.requests
+        self.iter().eq(other.iter())
     }
 }
 

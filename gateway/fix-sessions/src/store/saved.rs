@@ -91,11 +91,11 @@ impl<'a> Writer<'a> {
     fn executed(&mut self, account: AccountId, ids: &ExecutedIds) {
         self.number(account.0);
         for generation in &ids.generations {
-            self.number(generation.requests.len() as u32);
-            for (hash, Executed { instrument, order, number }) in &generation.requests {
+            self.number(generation.len() as u32);
+            for (hash, Executed { instrument, order, number }) in generation.iter() {
                 self.bytes.extend([hash.to_le_bytes(), order.0.to_le_bytes()].as_flattened());
                 self.number(instrument.0);
-                self.number(*number);
+                self.number(number);
             }
         }
     }
@@ -177,18 +177,16 @@ impl<'a> Reader<'a> {
     }
 
     fn executed(&mut self) -> Option<Generation> {
-        let requests = (0..self.number()?).map(|_| {
+        let mut generation = Generation::default();
+        for _ in 0..self.number()? {
             let [hash, order] = [self.array()?, self.array()?].map(u64::from_le_bytes);
-            Some((
+            let instrument = InstrumentId(self.number()?);
+            generation.push((
                 hash,
-                Executed {
-                    order: OrderId(order),
-                    instrument: InstrumentId(self.number()?),
-                    number: self.number()?,
-                },
-            ))
-        });
-        requests.collect::<Option<_>>().map(Generation::of)
+                Executed { order: OrderId(order), instrument, number: self.number()? },
+            ));
+        }
+        Some(generation)
     }
 
     fn store(&mut self, format: u32, kept_max: usize) -> Option<Store> {
