@@ -166,6 +166,30 @@ fn quiet_lists_keep_their_rows_but_not_their_files() {
 }
 
 #[test]
+fn one_write_copies_only_a_part_of_a_large_file_that_is_emptied() {
+    const ROWS_PER_MIB: u64 = (1 << 20) / 96;
+    let folder = tempfile::tempdir().unwrap();
+    let mut model = Model::new(folder.path(), &[1_000, 1 << 30]);
+    model.writer = HistoryWriter::new(folder.path()).with_file_bytes(4 << 20);
+    let bytes = |model: &Model| -> u64 {
+        model.files().iter().map(|file| fs::metadata(file).unwrap().len()).sum()
+    };
+    // A quarter of each file stays in use, and each write has 64 KiB of new rows.
+    let (mut growth_max, mut has_shrunk) = (0, false);
+    for _ in 0..500 {
+        model.push(0, ROWS_PER_MIB * 3 / 64);
+        model.push(1, ROWS_PER_MIB / 64);
+        let before = bytes(&model);
+        model.store().unwrap();
+        growth_max = growth_max.max(bytes(&model).saturating_sub(before));
+        has_shrunk |= bytes(&model) < before;
+    }
+    assert!(has_shrunk, "no file was emptied");
+    assert!((512 << 10..800 << 10).contains(&growth_max), "{growth_max}");
+    model.check();
+}
+
+#[test]
 fn files_without_a_snapshot_go_with_their_last_row() {
     let folder = tempfile::tempdir().unwrap();
     let mut model = Model::new(folder.path(), &[1_000]);

@@ -25,6 +25,8 @@ const PARTIAL_BYTES_MAX: usize = 1 << 20;
 const SPARE_FILES: usize = 2;
 /// Emptying a file copies up to half of it. More than one at a time lets the writer catch up.
 const EMPTIED_FILES_MAX: usize = 2;
+/// Market data waits while blocks are copied. So one call copies at most this much, and twice the bytes of the new blocks.
+const COPIED_BYTES: usize = 512 << 10;
 
 /// Appends blocks to the history files of one folder. Only one writer of a folder may keep its files.
 pub struct HistoryWriter {
@@ -85,6 +87,7 @@ impl HistoryWriter {
                 blocks.extend(Some(&mut list.tail).filter(|tail| is_emptied(tail)));
             }
         }
+        limit_copies(&mut blocks);
         self.write_all(&mut blocks)
     }
 
@@ -232,6 +235,19 @@ impl HistoryWriter {
         let highest = numbers_in(&self.folder).unwrap_or_default().into_iter().max();
         self.next_number = self.next_number.max(highest.unwrap_or(0).saturating_add(1));
     }
+}
+
+/// Leaves out the stored blocks that exceed [`COPIED_BYTES`]. The next calls copy them. A file that has failed is emptied at once.
+fn limit_copies(blocks: &mut Vec<&mut Block>) {
+    let new_bytes: usize = blocks.iter().map(|block| block.heap_bytes().len()).sum();
+    let mut copied_bytes = 0;
+    blocks.retain(|block| match block.stored() {
+        Some(stored) if !stored.file.state().has_failed => {
+            copied_bytes += stored.length as usize;
+            copied_bytes <= COPIED_BYTES + 2 * new_bytes
+        }
+        _ => true,
+    });
 }
 
 /// Tells files apart. Their numbers do not, because a private writer may use the number of a loaded file.
