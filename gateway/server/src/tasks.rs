@@ -1,5 +1,6 @@
 //! The background tasks of the gateway's threads. They end with their threads.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 use tokio::runtime::Handle;
 use tokio::task::{spawn_blocking, yield_now};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use crate::view_batches::{Demand, ViewBatches};
 
@@ -38,6 +39,8 @@ pub(crate) fn background_interval(usual: Duration) -> Duration {
 /// Reads the event log on an order thread. Returns only if reading fails.
 pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLogError {
     let thread = &gateway.order_threads[index];
+    // One timer serves all waits. Setting a new one for each would wake the runtime a second time.
+    let mut sweep_due = pin!(sleep(SWEEP_INTERVAL));
     loop {
         // The first thread accepts the connections, so the fallback server watches it.
         if index == 0 {
@@ -54,11 +57,12 @@ pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLog
         match pumped {
             Err(broken) => return broken,
             Ok(true) => yield_now().await,
-            // The sweep must also run on an idle exchange.
-            Ok(false) => {
-                _ = timeout(SWEEP_INTERVAL, thread.wake_signal.wait(|| thread.lock().has_work()))
-                    .await
-            }
+            Ok(false) => tokio::select! {
+                biased;
+                () = thread.wake_signal.wait(|| thread.lock().has_work()) => {}
+                // The sweep must also run on an idle exchange.
+                () = &mut sweep_due => sweep_due.as_mut().reset(Instant::now() + SWEEP_INTERVAL),
+            },
         }
     }
 }

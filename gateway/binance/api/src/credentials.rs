@@ -63,6 +63,7 @@ pub(crate) fn is_unlimited(permissions: Option<u8>) -> bool {
 }
 
 /// Returns the key that a session logged on with, unless it has been deleted or replaced.
+#[inline(always)]
 pub fn session_key(state: &OrderState, session: Caller) -> Result<&Key, ApiError> {
     let key = state.accounts.keys.get(&session.key);
     let key =

@@ -82,7 +82,10 @@ pub(crate) fn checked_id(id: Option<&str>) -> Result<&str, ApiError> {
     let is_valid = if text.len() >= 2 && text.starts_with('"') {
         text.len() <= QUOTED_LENGTH_MAX || text.chars().count() <= QUOTED_LENGTH_MAX
     } else {
-        !text.starts_with('+') && text.parse::<i64>().is_ok() || text == "null"
+        // So few digits always fit, and checking them is faster than parsing them.
+        let is_short_number =
+            (1..=18).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit());
+        is_short_number || !text.starts_with('+') && text.parse::<i64>().is_ok() || text == "null"
     };
     if is_valid { Ok(text) } else { Err(ApiError::illegal("id", ID_RANGE)) }
 }

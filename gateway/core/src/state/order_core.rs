@@ -409,6 +409,12 @@ impl EventPass<'_> {
             Event::OrderAccepted(accepted) if *self.awaits_result => {
                 self.result_events.push(Event::OrderAccepted(*accepted))
             }
+            Event::OrderFilled(filled) if *self.awaits_result => {
+                self.result_events.push(Event::OrderFilled(*filled))
+            }
+            Event::OrderClosed(closed) if *self.awaits_result => {
+                self.result_events.push(Event::OrderClosed(*closed))
+            }
             _ if *self.awaits_result => self.result_events.push(event.clone()),
             _ => {}
         }

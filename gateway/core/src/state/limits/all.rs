@@ -43,7 +43,7 @@ impl Limits {
     }
 
     /// Whether [`Limits::apply`] must get this event.
-    #[inline]
+    #[inline(always)]
     pub fn needs(event: &Event, accounts: &accounts::Accounts) -> bool {
         use Event::{
             OrderAccepted, OrderAcceptedWithTerms, OrderFilled, OrderRenamed, RateLimitSet,
