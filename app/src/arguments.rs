@@ -146,6 +146,35 @@ pub struct Pin {
     /// Pin the matching engine to this core, or to one that is chosen for it
     #[arg(long = "pin", value_name = "CORE", num_args = 0..=1)]
     pub core: Option<Option<u16>>,
+    /// Run the path of orders as one loop that polls on a core of its own; `outcry config show --low-latency` lists its settings
+    #[arg(long)]
+    pub low_latency: bool,
+}
+
+/// The settings of `--low-latency`.
+const LOW_LATENCY_NODE: &[&str] =
+    &["threads.waiting=spin", "threads.fused=true", "threads.exclusive=true"];
+const LOW_LATENCY_GATEWAY: &[&str] = &[
+    "threads.orders=1",
+    "threads.writers=0",
+    "server.batch_market_data=false",
+    "server.event_hold_us=200",
+];
+
+impl Pin {
+    /// Adds the settings for which these flags stand. A `--set` wins over `--low-latency`.
+    pub(crate) fn applied_to(&self, settings: &Settings, has_gateway: bool) -> Settings {
+        let mut settings = settings.clone();
+        if self.low_latency {
+            let of_gateway = if has_gateway { LOW_LATENCY_GATEWAY } else { &[] };
+            let all = LOW_LATENCY_NODE.iter().chain(of_gateway);
+            settings.set.splice(..0, all.map(|setting| setting.to_string()));
+        }
+        if let Some(Some(core)) = self.core {
+            settings.set.push(format!("threads.cores={core}"));
+        }
+        settings
+    }
 }
 
 #[derive(Debug, Subcommand)]
@@ -182,7 +211,7 @@ pub struct RunNode {
 }
 
 #[derive(Debug, Args)]
-#[command(mut_arg("core", |flag| flag.hide(true)))]
+#[command(mut_arg("core", |flag| flag.hide(true)), mut_arg("low_latency", |flag| flag.hide(true)))]
 pub struct RunGateway {
     #[command(flatten)]
     pub serve: Serve,
@@ -443,9 +472,12 @@ pub enum Config {
     /// Show the changes that the next start would make to the exchange
     Plan(Settings),
     /// Show the effective value of every setting
+    #[command(mut_arg("core", |flag| flag.hide(true)))]
     Show {
         #[command(flatten)]
         settings: Settings,
+        #[command(flatten)]
+        pin: Pin,
         /// Also show where each value comes from
         #[arg(long)]
         origin: bool,

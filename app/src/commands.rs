@@ -103,8 +103,8 @@ pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
 /// `config plan` and `config show`.
 pub fn config(command: &arguments::Config, out: &mut dyn Write) -> Result<()> {
     match command {
-        arguments::Config::Show { settings, origin } => {
-            load(settings)?.show(*origin, out)?;
+        arguments::Config::Show { settings, pin, origin } => {
+            load(&pin.applied_to(settings, true))?.show(*origin, out)?;
         }
         arguments::Config::Plan(settings) => {
             let config = load(settings)?;
@@ -224,13 +224,8 @@ fn cluster_config(local: &Local) -> Result<Option<ClusterConfig>> {
 }
 
 pub(crate) fn threads(local: &Local) -> Threads {
-    let cores = available_parallelism().map_or(1, usize::from);
     Threads {
-        is_fused: match local.fused {
-            Fused::Auto => cores < CORES_TO_SPLIT,
-            Fused::Always => true,
-            Fused::Never => false,
-        },
+        is_fused: is_fused(local),
         waiting: local.waiting,
         cores: if local.chooses_core { chosen_core(local) } else { local.cores.clone() },
         strict_pinning: local.strict_pinning,
@@ -240,11 +235,19 @@ pub(crate) fn threads(local: &Local) -> Threads {
     }
 }
 
+pub(crate) fn is_fused(local: &Local) -> bool {
+    match local.fused {
+        Fused::Auto => available_parallelism().map_or(1, usize::from) < CORES_TO_SPLIT,
+        Fused::Always => true,
+        Fused::Never => false,
+    }
+}
+
 /// The last allowed core, because the system prefers the first for its own work. Each node of a cluster takes another
 /// one, in case they share a machine.
-fn chosen_core(local: &Local) -> Vec<usize> {
+pub(crate) fn chosen_core(local: &Local) -> Vec<usize> {
     let skipped = usize::from(local.cluster.node.saturating_sub(1));
-    let allowed = platform::process::allowed_cores();
+    let allowed = platform::cores::allowed();
     Vec::from_iter(allowed.into_iter().rev().cycle().nth(skipped))
 }
 

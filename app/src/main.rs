@@ -149,8 +149,8 @@ fn run(command: Command) -> Result<u8> {
         }
         Command::Run(Run::Gateway(mut args)) => {
             anyhow::ensure!(
-                args.serve.pin.core.is_none(),
-                "a gateway has no engine: give --pin to `outcry run node`"
+                args.serve.pin.core.is_none() && !args.serve.pin.low_latency,
+                "a gateway has no engine: give --pin or --low-latency to `outcry run node`"
             );
             serve::stocks::apply_flag(&mut args.serve)?;
             serve::run_gateway(&args, &signals::of_server(args.serve.with_parent)?)?

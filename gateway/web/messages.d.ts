@@ -220,7 +220,7 @@ interface State {
   executed: number[];
   statuses: { symbol: string; status: string; opens?: string }[];
   /** Null if the engine is in another process. */
-  engine: { isPinned: boolean; cores: number[]; thread: string; threadId: number } | null;
+  engine: { isPinned: boolean; isExclusive: boolean; cores: number[]; thread: string; threadId: number } | null;
   node?: number;
   term?: number;
   nodes?: ClusterNode[];

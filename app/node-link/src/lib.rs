@@ -6,10 +6,10 @@ use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use bus::{Bus, EventReader, FeedReader, Slot};
-use gateway_core::state::link::{EventCallback, FeedCallback};
+use gateway_core::state::link::{EventCallback, FeedCallback, NodeStages};
 use gateway_core::wire::fairness::has_busy_connections;
 use gateway_core::{EventLink, EventLogError, FeedLink, FeedPollResult, Link, RingFull};
-use node::{IdleWaiter, NodeHandle, WaitStrategy};
+use node::{IdleWaiter, NodeHandle, PolledStages, WaitStrategy};
 use parking_lot::Mutex;
 use protocol::{Command, Event, Origin, Stamp};
 use status::SiteRole;
@@ -205,6 +205,11 @@ impl Link for SlotLink {
         !self.idle.wait()
     }
 
+    fn take_over_stages(&mut self) -> Option<Box<dyn NodeStages>> {
+        let NodeLink::InProcess(node) = &self.node else { return None };
+        Some(Box::new(Stages(node.take_over_stages()?)))
+    }
+
     fn origin(&self) -> Origin {
         self.origin
     }
@@ -212,6 +217,14 @@ impl Link for SlotLink {
     fn clock_apart_ms(&self) -> i64 {
         let apart = self.time.ahead(Instant::now(), now()) / 1_000_000;
         i64::try_from(apart).unwrap_or(i64::MAX)
+    }
+}
+
+struct Stages(PolledStages);
+
+impl NodeStages for Stages {
+    fn poll(&mut self) {
+        self.0.poll();
     }
 }
 

@@ -25,7 +25,7 @@ use super::read_models::{self, ReadModels};
 use super::ready_file::{remove_ready_file, write_ready_file};
 use super::run_state::RunState;
 use super::start::Startup;
-use super::{host, modes};
+use super::{cores, host, modes};
 use crate::arguments;
 use crate::logging::banner;
 use crate::markets::Markets;
@@ -109,6 +109,9 @@ fn serve(
         GatewayThread::open(start, &RunState::default(), port, joined, &sealer)?;
     gateway_thread.announce(start, false)?;
     banner!("  slot           {}, beside the node", producer.number);
+    if let Some(notice) = cores::busy_notice(&start.config.local, true, false) {
+        banner!("  polling        {notice}");
+    }
     gateway_thread.announce_ccxt_recipe();
     gateway_thread.set_ready();
     write_ready_file(start.args, &start.config.local, Some(gateway_thread.address))?;

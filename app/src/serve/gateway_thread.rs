@@ -29,6 +29,7 @@ use parking_lot::Mutex;
 use platform::thread_names;
 use protocol::command::Origin;
 use sdk::Credentials;
+use status::WaitStrategy;
 use store::Lock;
 use tokio::sync::watch;
 use tracing::{info, warn};
@@ -45,7 +46,7 @@ use super::start::Startup;
 use super::threads::{joined, spawn};
 use super::view_snapshots::ViewThread;
 use super::views::stored_order_books;
-use super::{certificate, demo, exchange_env, history_pool, trading_hours, web_ui};
+use super::{certificate, cores, demo, exchange_env, history_pool, trading_hours, web_ui};
 use crate::contact::reachable;
 use crate::discovery::EXCHANGE_ENV;
 use crate::logging::banner;
@@ -86,7 +87,11 @@ impl JoinedGateway {
             link.reports_hashes = links.is_empty();
             links.push((Box::new(link) as _, signal));
         }
-        let options = gateway_options(start);
+        let mut options = gateway_options(start);
+        let local = &start.config.local;
+        if matches!(node, NodeLink::InProcess(_)) && cores::has_engine_on_order_thread(local) {
+            options.engine_core = local.cores.last().copied();
+        }
         let limits = Limits::after(&options, &views.rate_limits, &views.order_counts);
         let shared = SharedState::new(options, Arc::clone(&views.host), limits, node_link::now);
         let mut shared = shared.map_err(|it| anyhow!(it))?;
@@ -210,10 +215,18 @@ impl GatewayThread {
         let gateway = Arc::downgrade(&apis.gateway);
         let queue = Arc::downgrade(&apis.gateway.views().queue);
         let view_thread = ViewThread { queue, fix: Arc::downgrade(&apis.fix) };
+        let heartbeat = host.heartbeat.load(Ordering::Relaxed);
         let thread = spawn(thread_names::ORDERS, move || {
             gateway::server::run(&apis, faults, listener, extra_ports, fix, wake_pipe)?;
             Ok(apis)
         })?;
+        // The banner names the engine's thread, which changes when a polling loop begins.
+        while options.waiting != WaitStrategy::Park
+            && host.heartbeat.load(Ordering::Relaxed) == heartbeat
+            && !thread.is_finished()
+        {
+            std::thread::sleep(Duration::from_millis(1));
+        }
         let bots = match (&start.demo, &demo) {
             (Some(venue), Some((keys, _))) if start.runs_bots() && !run.is_standby => {
                 let mut venue = venue.clone();
@@ -513,6 +526,7 @@ pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
     let admin_token = start.admin_token.get().cloned();
     let web_ui_token = start.page_token.clone();
     let mut options = Options { admin_token, web_ui_token, ..local.gateway.clone() };
+    options.waiting = local.waiting;
     // A backtest lists them at its end.
     options.warns_of_problems = start.embedding.is_none();
     options.demo_folder = demo_folder(start);

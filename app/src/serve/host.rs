@@ -85,8 +85,10 @@ pub(super) fn with_node(
 /// Where the engine's thread may run now. `None` if the system does not tell.
 pub(super) fn engine_placement(node: &NodeHandle) -> Option<EnginePlacement> {
     let thread = node.engine_thread()?;
-    let cores = platform::process::cores_of_thread(thread.id)?;
+    let cores = platform::cores::of_thread(thread.id)?;
+    let others = platform::cores::of_thread(std::process::id())?;
     Some(EnginePlacement {
+        is_exclusive: cores.iter().all(|core| !others.contains(core)),
         thread: thread.name,
         thread_id: thread.id,
         cores,

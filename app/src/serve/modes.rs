@@ -74,6 +74,7 @@ const PARTS: [(Part, &[&str]); 4] = [
             "limits.ring_bytes",
             "log.format",
             "report.",
+            "threads.waiting",
             "tls.",
         ],
     ),

@@ -33,7 +33,7 @@ use super::standby_configuration::ConfigurationWatch;
 use super::start::Startup;
 use super::supervisor::Supervisor;
 use super::view_snapshots::{FrozenViews, ViewSnapshots};
-use super::{cluster, demo, host, publishing, standby};
+use super::{cluster, cores, demo, host, publishing, standby};
 use crate::logging::banner;
 use crate::report::backlog::BacklogWatch;
 use crate::report::serving::RunningReport;
@@ -159,6 +159,9 @@ impl Server {
         if let Some(placement) = host::engine_placement(&self.running.handle()) {
             banner!("  engine         {placement}");
         }
+        if let Some(notice) = cores::busy_notice(&start.config.local, start.has_gateway, true) {
+            banner!("  polling        {notice}");
+        }
         if let Some((_, addresses)) = &self.run.itch {
             itch_feed::announce(addresses, start.data(), start.args.demo && start.has_gateway);
         }
@@ -229,6 +232,7 @@ impl Server {
             }
             if checked_at.elapsed() >= FOLDER_CHECK_INTERVAL {
                 self.running.check_folder();
+                cores::keep_reserved(&start.config.local);
                 checked_at = Instant::now();
             }
             let applied = self.running.cursors().load(CursorKind::Applied).sequence;

@@ -20,7 +20,9 @@ use super::embedded::Embedding;
 use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
-use super::{certificate, compared, demo, descriptors, publishing, start_flags, stocks, web_ui};
+use super::{
+    certificate, compared, cores, demo, descriptors, publishing, start_flags, stocks, web_ui,
+};
 use crate::arguments;
 use crate::commands::load_with_names;
 use crate::markets::Markets;
@@ -56,12 +58,9 @@ impl<'a> Startup<'a> {
         markets: &Markets,
         has_gateway: bool,
     ) -> Result<Startup<'a>> {
-        let mut settings = args.settings.clone();
+        let mut settings = args.pin.applied_to(&args.settings, has_gateway);
         if let Some(listen) = &args.listen {
             settings.set.push(format!("server.listen={listen}"));
-        }
-        if let Some(Some(core)) = args.pin.core {
-            settings.set.push(format!("threads.cores={core}"));
         }
         let names =
             if args.demo || !markets.is_empty() { Names::AlsoOthers } else { Names::OfFile };
@@ -70,6 +69,9 @@ impl<'a> Startup<'a> {
             config.local.data_directory = stocks::DEMO_FOLDER.into();
         }
         config.local.chooses_core |= args.pin.core.is_some() && config.local.cores.is_empty();
+        if args.pin.low_latency {
+            cores::check_low_latency(&config.local)?;
+        }
         for book in &markets.feed {
             config.local.feed.sources.extend(expand_source(book)?);
         }

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::is_portable;
-use crate::process::allowed_cores;
+use crate::{cores, is_portable};
 
 /// The unit of `/proc/stat`.
 const TICK_MS: u64 = 10;
@@ -20,7 +19,7 @@ pub fn idle() -> Option<Duration> {
     if is_portable() {
         return None;
     }
-    Some(idle_in(&fs::read_to_string("/proc/stat").ok()?, &allowed_cores()))
+    Some(idle_in(&fs::read_to_string("/proc/stat").ok()?, &cores::allowed()))
 }
 
 fn idle_in(statistics: &str, cores: &[usize]) -> Duration {

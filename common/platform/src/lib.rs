@@ -6,6 +6,7 @@
 #[cfg_attr(not(target_os = "linux"), path = "no_af_xdp.rs")]
 pub mod af_xdp;
 pub mod container;
+pub mod cores;
 pub mod cpu_time;
 pub mod detach;
 pub mod faketime;

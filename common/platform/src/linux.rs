@@ -14,7 +14,7 @@ use std::{env, fs, io, ptr};
 use rustix::process::{
     self, DumpableBehavior, Pid, PidfdFlags, WaitOptions, getegid, geteuid, getpid, waitpid,
 };
-use rustix::thread::{self, CapabilitySet, CapabilitySets, futex};
+use rustix::thread::{self, CapabilitySet, CapabilitySets, CpuSet, futex};
 use rustix::time::{self, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 
 /// Settings that forbid namespaces to users: name, the value that does, and one that allows them.
@@ -201,6 +201,30 @@ pub fn use_real_time_priority() -> io::Result<()> {
         parameters.sched_priority = 1;
         libc::sched_setscheduler(0, libc::SCHED_FIFO, &parameters)
     })
+}
+
+/// The cores on which a thread may run. The id 0 stands for the calling one.
+pub(crate) fn affinity(id: u32) -> io::Result<Vec<usize>> {
+    let set = thread::sched_getaffinity(Pid::from_raw(id as i32))?;
+    Ok((0..CpuSet::MAX_CPU).filter(|core| set.is_set(*core)).collect())
+}
+
+pub(crate) fn set_affinity(id: u32, cores: &[usize]) -> io::Result<()> {
+    let mut set = CpuSet::new();
+    for core in cores.iter().filter(|core| **core < CpuSet::MAX_CPU) {
+        set.set(*core);
+    }
+    Ok(thread::sched_setaffinity(Pid::from_raw(id as i32), &set)?)
+}
+
+/// The sleeps of this thread end on time. The kernel would otherwise add up to 50 µs to each.
+pub fn use_precise_sleeps() -> io::Result<()> {
+    Ok(thread::set_current_timer_slack(Some(std::num::NonZeroU64::MIN))?)
+}
+
+/// From now on the kernel gives this process no transparent huge pages, and does not merge its pages into any.
+pub fn disable_huge_pages() -> io::Result<()> {
+    Ok(thread::disable_transparent_huge_pages(true)?)
 }
 
 /// Makes this process the parent of each descendant whose parent ends.

@@ -43,6 +43,22 @@ pub fn use_real_time_priority() -> io::Result<()> {
     unsupported()
 }
 
+pub(crate) fn affinity(_id: u32) -> io::Result<Vec<usize>> {
+    unsupported()
+}
+
+pub(crate) fn set_affinity(_id: u32, _cores: &[usize]) -> io::Result<()> {
+    unsupported()
+}
+
+pub fn use_precise_sleeps() -> io::Result<()> {
+    unsupported()
+}
+
+pub fn disable_huge_pages() -> io::Result<()> {
+    unsupported()
+}
+
 pub(crate) fn adopt_orphans() -> io::Result<()> {
     unsupported()
 }

@@ -1,11 +1,11 @@
-//! This process and its threads: program, priority, cores and resource usage.
+//! This process and its threads: program, priority and resource usage.
 #![allow(unsafe_code)]
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{env, fs, io};
+use std::{env, fs};
 
-use crate::system::{is_portable, require_linux};
+use crate::system::is_portable;
 
 /// The path with which this program starts itself. On Linux it works even if the file has been replaced.
 pub fn this_program() -> PathBuf {
@@ -51,37 +51,6 @@ pub fn lower_thread_priority() {
         // A failure is harmless.
         let _ = rustix::process::nice(NICE);
     }
-}
-
-pub fn pin_thread(core: usize) -> io::Result<()> {
-    require_linux("pinning", "leave threads.cores empty")?;
-    if core_affinity::set_for_current(core_affinity::CoreId { id: core }) {
-        return Ok(());
-    }
-    Err(io::Error::other(format!("choose one of the allowed cores, {:?}", allowed_cores())))
-}
-
-/// The cores on which this thread may run.
-pub fn allowed_cores() -> Vec<usize> {
-    core_affinity::get_core_ids().unwrap_or_default().into_iter().map(|core| core.id).collect()
-}
-
-/// The kernel's id of this thread. `None` without `/proc`.
-pub fn thread_id() -> Option<u32> {
-    let path = fs::read_link("/proc/thread-self").ok().filter(|_| !is_portable())?;
-    path.file_name()?.to_str()?.parse().ok()
-}
-
-/// The cores on which a thread of this process may run, as the kernel reports them now.
-pub fn cores_of_thread(id: u32) -> Option<Vec<usize>> {
-    let status = fs::read_to_string(format!("/proc/self/task/{id}/status")).ok()?;
-    let list = status.lines().find_map(|line| line.strip_prefix("Cpus_allowed_list:"))?;
-    let mut cores = Vec::new();
-    for range in list.trim().split(',') {
-        let (first, last) = range.split_once('-').unwrap_or((range, range));
-        cores.extend(first.parse::<usize>().ok()?..=last.parse().ok()?);
-    }
-    Some(cores)
 }
 
 /// Whether this process was started with the signal ignored, as `nohup` does with SIGHUP.

@@ -7,6 +7,7 @@ mod placement;
 mod publishers;
 mod site;
 mod times;
+mod waiting;
 
 pub use cluster::{ClusterState, MemberHealth, MemberReport, MemberState};
 pub use lag::Lag;
@@ -14,3 +15,4 @@ pub use placement::EnginePlacement;
 pub use publishers::{FanoutState, ItchState};
 pub use site::{FollowState, Promotion, SiteRole, SiteState, StandbyState, Takeover};
 pub use times::CommandTimes;
+pub use waiting::WaitStrategy;

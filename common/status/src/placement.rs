@@ -11,6 +11,8 @@ pub struct EnginePlacement {
     pub cores: Vec<usize>,
     /// Other threads execute small batches themselves, on any of their cores.
     pub runs_inline: bool,
+    /// No other thread of the process runs on these cores.
+    pub is_exclusive: bool,
 }
 
 impl EnginePlacement {

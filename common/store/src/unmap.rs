@@ -15,7 +15,10 @@ const QUEUE_LENGTH_MAX: usize = 4;
 /// If the thread cannot start, the queue has no receiver and every send fails.
 static QUEUE: LazyLock<SyncSender<Map>> = LazyLock::new(|| {
     let (sender, receiver) = sync_channel(QUEUE_LENGTH_MAX);
-    let unmap_all = move || receiver.into_iter().for_each(drop);
+    let unmap_all = move || {
+        platform::cores::unpin_thread();
+        receiver.into_iter().for_each(drop);
+    };
     let _ = thread::Builder::new().name("unmap".to_owned()).spawn(unmap_all);
     sender
 });

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use marketdata::History;
+pub use status::WaitStrategy;
 
 /// The limits of one connection's send queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -89,6 +90,12 @@ pub struct Options {
     pub order_threads: usize,
     /// Threads that serve the connections of streams; 0: the view thread does.
     pub writers: usize,
+    /// What an idle order thread does.
+    pub waiting: WaitStrategy,
+    /// The engine's core, if the first order thread runs the engine and so must be pinned there.
+    pub engine_core: Option<usize>,
+    /// Under load, market data waits for the next batch of the views.
+    pub batches_market_data: bool,
     /// The gateway always behaves as it does under load.
     pub assumes_load: bool,
     pub ping_interval: Duration,
@@ -180,6 +187,9 @@ impl Default for Options {
             event_hold: Duration::from_millis(1),
             order_threads: 1,
             writers: 0,
+            waiting: WaitStrategy::Park,
+            engine_core: None,
+            batches_market_data: true,
             assumes_load: false,
             ping_interval: Duration::from_secs(20),
             pong_timeout: Duration::from_secs(60),

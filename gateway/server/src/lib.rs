@@ -13,6 +13,7 @@ mod event_source;
 pub mod fallback;
 pub mod generated_markets;
 mod metrics;
+mod polling_loop;
 mod readiness;
 pub mod server;
 mod sse;

@@ -23,6 +23,7 @@ use gateway_faults::{Faults, LaneListeners, ServeLane};
 use gateway_fix::Fix;
 use gateway_fix::metrics::Metrics;
 use platform::thread_names;
+use status::WaitStrategy;
 use tokio::net::TcpListener;
 use tokio::net::unix::pipe;
 use tokio::runtime::{Builder, Runtime};
@@ -31,7 +32,7 @@ use tokio::task::JoinSet;
 
 use crate::apis::Apis;
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped, wait_while};
-use crate::{admin, description, metrics, readiness, sse, tasks, web_ui};
+use crate::{admin, description, metrics, polling_loop, readiness, sse, tasks, web_ui};
 
 /// A load balancer may send requests until the port closes. After a notice, those that are on their way are served.
 const LAST_REQUESTS_TIME: Duration = Duration::from_millis(100);
@@ -43,7 +44,10 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Returns the runtime of one thread.
 pub fn runtime() -> io::Result<Runtime> {
     // Sockets are polled after this many tasks. Each task yields by itself.
-    Builder::new_current_thread().event_interval(8).enable_all().build()
+    let mut builder = Builder::new_current_thread();
+    builder.event_interval(8).enable_all();
+    // The threads for blocking work would inherit the core of a pinned order thread.
+    builder.on_thread_start(platform::cores::unpin_thread).build()
 }
 
 /// Runs the gateway until it is stopped and has drained. The calling thread becomes the first order thread.
@@ -96,9 +100,16 @@ fn with_threads<T>(options: &Options, main: impl AsyncFnOnce(Threads) -> T) -> i
             .chain([(thread_names::VIEWS, &views)]);
         for (name, runtime) in others.chain(writers.iter().map(|it| (thread_names::WRITER, it))) {
             let ended = stopped(ended.clone());
-            thread::Builder::new()
-                .name(name.to_owned())
-                .spawn_scoped(scope, || runtime.block_on(ended))?;
+            thread::Builder::new().name(name.to_owned()).spawn_scoped(scope, || {
+                // The kernel likes to run a thread where it was woken, and a pinned order thread cannot move away.
+                options.engine_core.into_iter().for_each(platform::cores::avoid);
+                runtime.block_on(ended)
+            })?;
+        }
+        // After the other threads have started, because they would inherit the core. If this fails, so has the node's
+        // attempt, which has reported it.
+        if let Some(core) = options.engine_core {
+            let _ = platform::cores::pin_thread(core);
         }
         Ok(orders[0].block_on(main(threads)))
     })
@@ -117,7 +128,11 @@ async fn serve(
 ) -> Result<(), EventLogError> {
     let (gateway, mut pumps) = (&apis.gateway, JoinSet::new());
     for (index, thread) in threads.orders.iter().enumerate() {
-        pumps.spawn_on(tasks::pump_orders(Arc::clone(gateway), index), thread);
+        if gateway.options.waiting == WaitStrategy::Park {
+            pumps.spawn_on(tasks::pump_orders(Arc::clone(gateway), index), thread);
+        } else {
+            pumps.spawn_on(polling_loop::run(Arc::clone(gateway), index), thread);
+        }
     }
     pumps.spawn_on(tasks::pump_views(Arc::clone(gateway)), &threads.views);
     threads.views.spawn(tasks::pump_feed(Arc::clone(gateway)));
@@ -127,7 +142,7 @@ async fn serve(
         threads.views.spawn(crate::generated_markets::play(Arc::clone(gateway)));
     }
     if gateway.shared.latency.is_on() {
-        tokio::spawn(tasks::aggregate_latency(Arc::clone(gateway)));
+        threads.views.spawn(tasks::aggregate_latency(Arc::clone(gateway)));
         threads.views.spawn(tasks::publish_latency(Arc::clone(gateway)));
     }
     let scheduler = Arc::clone(&gateway.scheduler);

@@ -36,7 +36,7 @@ pub(crate) fn background_interval(usual: Duration) -> Duration {
     if platform::virtual_clock::is_in_use() { VIRTUAL_BACKGROUND_INTERVAL } else { usual }
 }
 
-/// Reads the event log on an order thread. Returns only if reading fails.
+/// Reads the event log on an order thread that sleeps when it is idle. Returns only if reading fails.
 pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLogError {
     let thread = &gateway.order_threads[index];
     // One timer serves all waits. Setting a new one for each would wake the runtime a second time.
@@ -126,7 +126,7 @@ fn run_view_slice(gateway: &Gateway) -> Result<bool, EventLogError> {
 fn demand_for_views(gateway: &Gateway) -> Demand {
     let plays_recording = gateway.host.mirrors.is_some() && gateway.options.time != Time::Machine;
     let is_awaited = plays_recording || gateway.view_queue.job_count() > 0;
-    let is_under_load = gateway.scheduler.is_under_load();
+    let is_under_load = gateway.options.batches_market_data && gateway.scheduler.is_under_load();
     let mut core = gateway.views();
     let was_read = core.take_was_read();
     Demand { is_awaited, is_under_load, was_read, has_subscribers: core.has_subscribers() }
@@ -152,8 +152,9 @@ pub(crate) async fn pump_feed(gateway: Arc<Gateway>) {
 pub(crate) async fn aggregate_latency(gateway: Arc<Gateway>) {
     loop {
         let latency = Arc::clone(&gateway.shared.latency);
-        latency.sampled.notified().await;
+        // In this order a steady flow has a sample ready by then, and no order thread has to wake this one.
         sleep(AGGREGATE_INTERVAL).await;
+        latency.sampled.notified().await;
         // A panic there was printed by its own hook.
         let _ = spawn_blocking(move || latency.aggregate()).await;
     }

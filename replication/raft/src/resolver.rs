@@ -34,7 +34,10 @@ impl Resolver {
         }
         if self.lookup.is_none() {
             let name = self.name.clone();
-            let look_up = move || name.to_socket_addrs().into_iter().flatten().collect();
+            let look_up = move || {
+                platform::cores::unpin_thread();
+                name.to_socket_addrs().into_iter().flatten().collect()
+            };
             self.lookup = thread::Builder::new().name("resolver".to_owned()).spawn(look_up).ok();
         }
         let Some(done) = self.lookup.take_if(|lookup| lookup.is_finished()) else {

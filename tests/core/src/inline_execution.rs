@@ -75,7 +75,7 @@ fn producers_and_the_node_alternate_and_write_a_log_that_replays() {
 }
 
 #[test]
-fn nothing_runs_inline_with_sync_a_pinned_engine_or_separate_stages() {
+fn nothing_runs_inline_with_sync_off_the_engines_core_or_with_separate_stages() {
     for (durability, threads) in [
         (Durability::Sync, fused()),
         (Durability::Async, Threads { cores: vec![0], ..fused() }),
@@ -86,6 +86,47 @@ fn nothing_runs_inline_with_sync_a_pinned_engine_or_separate_stages() {
         assert!((0..200).all(|_| !send(&mut slot, 2)), "{durability:?}, {:?}", threads.cores);
         running.stop().unwrap();
     }
+}
+
+#[test]
+fn a_thread_on_the_engines_core_runs_it_inline_or_takes_it_over() {
+    let core = platform::cores::allowed()[0];
+    let options = simulated(SimDisk::new().shared(), Durability::Async);
+    let (running, [mut own, mut other]) =
+        start(&options, &Threads { cores: vec![core], ..fused() });
+    let node = running.handle();
+    assert!(node.take_over_stages().is_none(), "this thread is not pinned");
+    let pinned = move || {
+        platform::cores::pin_thread(core).unwrap();
+        until("a turn of its own", || send(&mut own, 1));
+        let mut stages = node.take_over_stages().unwrap();
+        assert_eq!(node.engine_thread().map(|thread| thread.id), platform::cores::thread_id());
+        other.poll(|_| Ok(())).unwrap();
+        other.send(command(), Stamp::NEVER).unwrap();
+        until("the loop executes it", || {
+            stages.poll();
+            other.has_new_events()
+        });
+        drop(stages);
+        assert!(!send(&mut own, 100), "the node's thread goes on");
+    };
+    thread::spawn(pinned).join().unwrap();
+    running.stop().unwrap();
+}
+
+#[test]
+fn a_failure_in_a_polling_loop_ends_the_node() {
+    let disk = SimDisk::new();
+    let (running, [mut slot, _]) = start(&simulated(disk.shared(), Durability::Sync), &fused());
+    let mut stages = running.handle().take_over_stages().unwrap();
+    disk.power_off_after(Some(0));
+    slot.send(command(), Stamp::NEVER).unwrap();
+    until("the end", || {
+        stages.poll();
+        !running.is_running()
+    });
+    let Err(error) = running.stop() else { panic!("it ended well") };
+    assert!(error.downcast_ref().is_some_and(store::Error::is_fatal), "{error:#}");
 }
 
 #[test]

@@ -106,7 +106,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("tests/random-log", "random-log", "protocol story engine random-market"),
     row("tests/model", "model", "protocol story engine random-log"),
     row("tests/rules", "rule-tests", "protocol story engine random-market random-log model test-support"),
-    row("tests/core", CORE_TESTS, "protocol cli-support store bus story engine replication node inspect random-market simulation test-support random-log model"),
+    row("tests/core", CORE_TESTS, "protocol platform cli-support store bus story engine replication node inspect random-market simulation test-support random-log model"),
     row("tests/marketdata", "marketdata-tests", "protocol cli-support marketdata feed recordings"),
     row("tests/features", "features", ANY_ABOVE),
     row("tests/fuzz", "fuzz", ANY_ABOVE),

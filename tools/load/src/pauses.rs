@@ -55,13 +55,13 @@ impl PauseWatch {
     pub(super) fn start(start: Instant, measured_from: u64) -> Option<PauseWatch> {
         let (pauses, reported) = mpsc::channel();
         let mut watched_until = Vec::new();
-        for core in platform::process::allowed_cores() {
+        for core in platform::cores::allowed() {
             let until = Arc::new(AtomicU64::new(0));
             watched_until.push(Arc::clone(&until));
             let pauses = pauses.clone();
             let (ready, is_ready) = mpsc::channel();
             let watcher = move || {
-                let prepared = platform::process::pin_thread(core)
+                let prepared = platform::cores::pin_thread(core)
                     .and_then(|()| platform::linux::use_real_time_priority());
                 if ready.send(prepared.is_ok()).is_ok() && prepared.is_ok() {
                     watch(start, &until, &pauses);

@@ -34,6 +34,7 @@ impl Layers {
             waiting: node::WaitStrategy::Park,
             fused: Fused::Auto,
             strict_pinning: false,
+            is_exclusive: false,
             chooses_core: false,
             is_private: false,
             generates_admin_token: false,

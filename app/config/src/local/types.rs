@@ -49,6 +49,7 @@ pub struct Local {
     pub fused: Fused,
     /// Failing to pin a thread stops the start instead of giving a warning.
     pub strict_pinning: bool,
+    pub is_exclusive: bool,
     /// `cores` is empty, and the start chooses a core for the engine.
     pub chooses_core: bool,
     pub ring_bytes: u64,

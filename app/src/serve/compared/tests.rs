@@ -11,11 +11,12 @@ const DERIVED_SETTINGS: [(&str, &str); 3] =
 /// Addresses, paths, secrets, and what depends on the machine. `synthetic` needs a recorded market, which has no standby.
 const LOCAL_SETTINGS: &[(&str, &str)] = &[
     ("server", "listen extra_ports origins demo_remote request_log event_hold_us assume_load"),
+    ("server", "batch_market_data"),
     ("server", "sockets_max pending_max outbox_messages_max outbox_bytes_max stop_notice_ms"),
     ("tls", "certificate key names trust_folder"),
     ("data", "directory runtime_directory private"),
     ("log", "durability async_interval_ms segment_bytes snapshot_interval_s archive format"),
-    ("threads", "cores waiting fused orders writers strict_pinning"),
+    ("threads", "cores waiting fused orders writers strict_pinning exclusive"),
     ("limits", "ring_bytes frame_bytes_max uncommitted_bytes_max snapshots_kept"),
     ("limits", "retention_bytes_max reader_behind_bytes_max"),
     ("cluster", "node nodes encryption election_timeout_ms addresses kills"),
@@ -33,7 +34,8 @@ const LOCAL_SETTINGS: &[(&str, &str)] = &[
 ];
 
 /// They only name settings, or concern the process.
-const LOCAL_FLAGS: &str = "config pin data set listen ready-file ready-after with-parent";
+const LOCAL_FLAGS: &str =
+    "config pin low-latency data set listen ready-file ready-after with-parent";
 const FLAGS_OF_RECORDINGS: &str = "market funding-rate timezone interval date-order table mark spread slippage depth speed \
                                    from to loop now lockstep own-clock";
 /// Together these have every compared flag, in the form that `flags` returns.

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::options::Time;
+use gateway_core::options::{Time, WaitStrategy};
 use gateway_core::state::history_storage::read_checked;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::state::{OrderCore, OrderState, SharedState, Staleness, ViewCore, Views};
@@ -173,7 +173,9 @@ impl Query {
             api.gateway.options.time == Time::Machine
                 && core.last_sent.is_some_and(|sent| sent.elapsed() < TRADING_FOR)
         };
-        !matches!(self.endpoint.handler, Handler::Snapshot(_))
+        // A thread that polls does so for the sake of orders, which would wait for the query.
+        api.gateway.options.waiting == WaitStrategy::Park
+            && !matches!(self.endpoint.handler, Handler::Snapshot(_))
             && (self.caller.is_some() || !is_trading())
             && !api.gateway.scheduler.is_under_load()
     }

@@ -46,12 +46,23 @@ pub trait Link: EventLink {
     /// Called when idle. Returns `true` if the next request is expected so soon that spinning beats sleeping.
     fn should_spin(&mut self) -> bool;
 
+    /// Moves the node's stages to the calling thread. Returns `None` if they cannot run there.
+    fn take_over_stages(&mut self) -> Option<Box<dyn NodeStages>> {
+        None
+    }
+
     /// Returns the origin that the gateway's current attachment puts into its commands. Its number field is
     /// not meaningful.
     fn origin(&self) -> Origin;
 
     /// Returns how far log time is ahead of the system clock, in milliseconds; negative if it is behind.
     fn clock_apart_ms(&self) -> i64;
+}
+
+/// The sequencer and the engine of the node, on an order thread. The node gets them back when this is dropped.
+pub trait NodeStages: Send {
+    /// Executes the commands in all rings, and publishes their events.
+    fn poll(&mut self);
 }
 
 /// The callback for a batch of events. It also gets the command of the first one.

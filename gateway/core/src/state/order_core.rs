@@ -242,6 +242,12 @@ impl OrderCore {
         Ok(())
     }
 
+    /// The end of the events that are applied.
+    #[inline]
+    pub const fn position(&self) -> u64 {
+        self.position
+    }
+
     /// Applies all events that are published now.
     pub fn catch_up(&mut self) -> Result<(), EventLogError> {
         let end = self.link.published();

@@ -336,6 +336,7 @@ impl ViewCore {
         info!("the order-by-order books are in use again, and are rebuilt from the log");
         let queue = Arc::clone(&self.queue);
         let started = thread::Builder::new().name("order books".to_owned()).spawn(move || {
+            platform::cores::unpin_thread();
             // The second pass reads what was published during the first, so that little is left for the view thread.
             let rebuilt = source()
                 .and_then(|it| replay(it, queue.readable()))

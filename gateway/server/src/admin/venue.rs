@@ -31,6 +31,7 @@ pub(crate) fn write_engine_placement(json: &mut Json, placement: Option<&EngineP
     let Some(placement) = placement else { return json.null_field("engine") };
     json.object_field("engine", |json| {
         json.flag_field("isPinned", placement.is_pinned());
+        json.flag_field("isExclusive", placement.is_exclusive);
         json.array_field("cores", |json| {
             placement.cores.iter().for_each(|core| json.number(*core as u64));
         });

@@ -146,7 +146,10 @@ impl SnapshotSender {
 fn start(source: SnapshotSource) -> SenderThread {
     let ((requests, request_receiver), (responses, response_receiver)) =
         (sync_channel(QUEUE_CAPACITY), sync_channel(QUEUE_CAPACITY));
-    let run = move || run(&source, &request_receiver, &responses);
+    let run = move || {
+        platform::cores::unpin_thread();
+        run(&source, &request_receiver, &responses);
+    };
     if let Err(error) = thread::Builder::new().name("snapshot sender".to_owned()).spawn(run) {
         error!("cannot start the thread that sends snapshots: {error}");
     }

@@ -1,14 +1,16 @@
 //! The handle through which other threads query and control a running node.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bus::Waker;
+use platform::thread_names;
 use replication::NodeId;
 use store::{CursorKind, CursorsReader};
 
+use super::fused::{FusedStages, PolledStages};
 use super::stage::{APPLY, EngineThread, FULL, HUNG, INGEST, MISSING, Requests};
 use crate::cluster::health::Health;
 use crate::cluster::health::MISSING_SOURCES_MAX;
@@ -27,12 +29,23 @@ pub struct NodeHandle {
     /// `None` for a single node.
     pub(super) cluster_status: Option<ClusterStatus>,
     pub(super) engine_thread: Option<EngineThread>,
+    pub(super) fused: Weak<FusedStages>,
 }
 
 impl NodeHandle {
     /// `None` on a system whose threads have no ids.
     pub fn engine_thread(&self) -> Option<EngineThread> {
-        self.engine_thread
+        let own = self.engine_thread?;
+        Some(match self.fused.upgrade().and_then(|fused| fused.poller_id()) {
+            Some(id) => EngineThread { name: thread_names::ORDERS, id, ..own },
+            None => own,
+        })
+    }
+
+    /// Moves the stages to the calling order thread, which must poll them from now on. Returns `None` if they have
+    /// separate threads, or a core to which the caller is not pinned.
+    pub fn take_over_stages(&self) -> Option<PolledStages> {
+        self.fused.upgrade()?.take_over()
     }
 
     /// The cluster as this node sees it. `None` for a single node.

@@ -3,6 +3,8 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use status::WaitStrategy;
+
 /// A stage spins for this long before it waits.
 const SPIN: Duration = Duration::from_micros(50);
 /// On a shared core a stage spins only after this many commands that arrived one at a time.
@@ -17,18 +19,6 @@ const SPIN_SCORE_MAX: u32 = 16;
 const CONTENDED_YIELD: Duration = Duration::from_millis(1);
 /// How long the stage does not spin after that.
 const CONTENTION_BACKOFF: Duration = Duration::from_millis(500);
-
-/// What a stage does when it has nothing to do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum WaitStrategy {
-    /// Polls again at once, for ever.
-    Spin,
-    /// Yields the core and polls again.
-    Yield,
-    /// Spins for 50 µs, then sleeps until woken. When all stages share a thread it yields instead of spinning,
-    /// and sleeps at once if further polling would not reduce latency.
-    Park,
-}
 
 /// Applies the wait strategy, one idle iteration at a time.
 pub struct IdleWaiter {

@@ -18,7 +18,7 @@ pub(crate) mod executed;
 pub(crate) mod external_rings;
 mod folder_watch;
 pub(crate) mod frames;
-mod fused;
+pub(crate) mod fused;
 pub(crate) mod halt;
 pub(crate) mod handle;
 pub(crate) mod hashing;

@@ -8,10 +8,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use bus::Waker;
 use engine::Engine;
+use status::WaitStrategy;
 use store::SnapshotFacts;
 use tracing::{error, warn};
 
-use super::idle::WaitStrategy;
 use super::times::StageTimes;
 
 /// A parked stage polls again after this long: ticks are due, and a wake-up may have been missed.
@@ -64,7 +64,7 @@ pub struct Threads {
 }
 
 impl Threads {
-    pub(crate) fn engine_core(&self) -> Option<usize> {
+    pub fn engine_core(&self) -> Option<usize> {
         self.cores.get(1).or(self.cores.first()).copied()
     }
 
@@ -75,7 +75,7 @@ impl Threads {
     /// Tries each core on a thread of its own, because an isolated core is available without being listed as allowed.
     pub(crate) fn check_cores(&self) -> Result<()> {
         for &core in self.cores.iter().filter(|_| self.strict_pinning) {
-            let tried = thread::spawn(move || platform::process::pin_thread(core)).join();
+            let tried = thread::spawn(move || platform::cores::pin_thread(core)).join();
             if let Ok(Err(cause)) = tried {
                 bail!("cannot pin a stage to core {core}; {cause}");
             }
@@ -90,7 +90,7 @@ pub struct EngineThread {
     pub name: &'static str,
     /// The kernel's id of the thread.
     pub id: u32,
-    /// Producers may run the engine on their own threads too.
+    /// Producers may run the engine on their own threads too, on any core.
     pub runs_inline: bool,
 }
 
@@ -109,7 +109,7 @@ pub(crate) struct Requests {
 #[derive(Clone)]
 pub(crate) struct Stage {
     name: &'static str,
-    core: Option<usize>,
+    pub(crate) core: Option<usize>,
     strict_pinning: bool,
     pub(crate) waiting: WaitStrategy,
     pub(crate) waker: Waker,
@@ -193,7 +193,7 @@ impl Stage {
             self.waker.adopt_current_thread();
             let pinned = self.pin();
             // The receiver waits until this arrives.
-            let _ = send_id.send(platform::process::thread_id());
+            let _ = send_id.send(platform::cores::thread_id());
             let outcome = pinned.and_then(|()| run(&self));
             self.requests.ended.store(true, Ordering::Release);
             outcome
@@ -202,9 +202,9 @@ impl Stage {
         Ok((handle, id.recv().ok().flatten()))
     }
 
-    fn pin(&self) -> Result<()> {
+    pub(crate) fn pin(&self) -> Result<()> {
         let Some(core) = self.core else { return Ok(()) };
-        let Err(cause) = platform::process::pin_thread(core) else { return Ok(()) };
+        let Err(cause) = platform::cores::pin_thread(core) else { return Ok(()) };
         let what = format!("cannot pin stage {} to core {core}", self.name);
         if self.strict_pinning {
             return Err(anyhow!("{what}; {cause}"));

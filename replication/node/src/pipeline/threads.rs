@@ -1,13 +1,15 @@
 //! Starts and stops the threads of the stages.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::thread::JoinHandle;
+use std::sync::{Arc, Weak};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use bus::Waker;
 use platform::thread_names;
 use replication::Durability;
+use status::WaitStrategy;
 use store::{CursorKind, CursorsReader};
 
 use super::apply::Apply;
@@ -34,6 +36,8 @@ pub struct RunningNode {
     cursors: CursorsReader,
     stages: Option<Stages>,
     engine_thread: Option<EngineThread>,
+    /// Never alive if the stages have separate threads.
+    fused: Weak<FusedStages>,
     /// The background thread that takes snapshots.
     snapshots: Option<JoinHandle<Result<()>>>,
     watchdog: JoinHandle<Result<()>>,
@@ -80,16 +84,19 @@ impl RunningNode {
             waker.set_alarm(move || alarm.wake());
         }
         let snapshot_engine = SnapshotEngine::new(apply.snapshot_writer().clone());
+        let mut weak_fused = Weak::new();
         // A cluster member must send its messages on time, however long execution takes.
         let (stages, engine_thread) = if threads.is_fused && ingest.links().is_none() {
             let name = thread_names::NODE;
             let stage = Stage::new(name, threads.engine_core(), threads, &waker, &requests);
             let fused = FusedStages::new(ingest, apply, stage.clone());
-            // A producer never waits for a sync, and an engine that is pinned stays on its core.
-            let runs_inline = shared.durability != Durability::Sync && threads.cores.is_empty();
-            if runs_inline {
+            weak_fused = Arc::downgrade(&fused);
+            // Otherwise each producer would wait for a sync of its own.
+            let may_run_inline = shared.durability != Durability::Sync;
+            if may_run_inline {
                 waker.set_inline_runner(&fused);
             }
+            let runs_inline = may_run_inline && threads.cores.is_empty();
             let (thread, id) = stage.spawn_with_id(move |_| fused.run())?;
             (Stages::Fused(thread), id.map(|id| EngineThread { name, id, runs_inline }))
         } else {
@@ -131,6 +138,7 @@ impl RunningNode {
             cursors,
             stages: Some(stages),
             engine_thread,
+            fused: weak_fused,
             snapshots,
             watchdog,
             folder_watch: FolderWatch::new(&shared),
@@ -159,6 +167,7 @@ impl RunningNode {
             cursors: self.cursors.clone(),
             cluster_status: self.cluster_status.clone(),
             engine_thread: self.engine_thread,
+            fused: self.fused.clone(),
         }
     }
 
@@ -193,6 +202,9 @@ impl RunningNode {
         self.requests.stop.store(true, Ordering::Release);
         for waker in [&self.waker, &self.apply_waker, &self.snapshot_waker] {
             waker.wake();
+        }
+        if let Some(fused) = self.fused.upgrade() {
+            fused.hand_back();
         }
         self.watchdog.thread().unpark();
         join(self.watchdog)?;
@@ -245,7 +257,12 @@ fn run_ingest(mut ingest: Ingest, stage: &Stage, next: &Waker) -> Result<Ingest>
             next.wake();
         }
         if let Some(links) = ingest.links() {
-            if ingest.batch_delay().is_zero() {
+            if stage.waiting != WaitStrategy::Park {
+                links.wait(Duration::ZERO)?;
+                if stage.waiting == WaitStrategy::Yield && !busy {
+                    thread::yield_now();
+                }
+            } else if ingest.batch_delay().is_zero() {
                 let has_work = || ingest.has_work() || stage.is_stopped();
                 stage.waker.sleep(has_work, || links.wait(PARK_TIMEOUT)).transpose()?;
             } else {

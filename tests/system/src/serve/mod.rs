@@ -50,6 +50,7 @@ mod lists;
 mod load;
 mod log_time;
 mod logging;
+mod low_latency;
 mod manual;
 mod markets;
 mod metrics;

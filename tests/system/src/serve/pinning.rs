@@ -27,7 +27,7 @@ fn checked_placement(server: &Server) -> Value {
 
 #[test]
 fn one_named_core_pins_the_engine_whether_or_not_the_threads_are_fused() {
-    let core = platform::process::allowed_cores()[0];
+    let core = platform::cores::allowed()[0];
     for fused in ["true", "false"] {
         let folder = tempfile::tempdir().unwrap();
         let setting = Setting::quiet(folder.path(), "").set("threads.fused", fused);
@@ -50,7 +50,7 @@ fn the_flag_chooses_a_core_and_without_it_nothing_is_pinned() {
 
 #[test]
 fn strict_pinning_rejects_each_core_that_is_missing() {
-    let core = platform::process::allowed_cores()[0];
+    let core = platform::cores::allowed()[0];
     for cores in ["1000".to_owned(), format!("{core},1000"), format!("1000,{core}")] {
         let folder = tempfile::tempdir().unwrap();
         let setting = Setting::quiet(folder.path(), "").set("threads.fused", "true");

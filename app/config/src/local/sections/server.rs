@@ -141,6 +141,13 @@ pub(super) const SETTINGS: &[Setting] = &[
         ),
     },
     Setting {
+        key: "server.batch_market_data",
+        default: "true",
+        about: "Under load, market data waits for 1 to 2 ms, and is published in batches. That saves CPU time. \
+                If false, it leaves at once.",
+        value: Flag(|it| &mut it.gateway.batches_market_data),
+    },
+    Setting {
         key: "server.assume_load",
         default: "false",
         about: "For tests: the gateway always batches orders, delays events and updates its \

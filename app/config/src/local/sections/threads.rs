@@ -24,8 +24,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "threads.waiting",
         default: "park",
-        about: "How an idle thread waits. `spin` has the lowest latency and uses a full core; \
-                `park` spins briefly, then sleeps.",
+        about: "How the sequencer, the engine and the order threads wait when they are idle. `spin` has the lowest \
+                latency and uses a full core for each thread; `park` spins briefly, then sleeps.",
         value: choice!(waiting {
             "spin" => node::WaitStrategy::Spin,
             "yield" => node::WaitStrategy::Yield,
@@ -72,5 +72,12 @@ pub(super) const SETTINGS: &[Setting] = &[
         about: "Startup fails if a configured core is unavailable. If false, only a warning is \
                 logged.",
         value: Flag(|it| &mut it.strict_pinning),
+    },
+    Setting {
+        key: "threads.exclusive",
+        default: "false",
+        about: "Keeps all other threads off the cores of `threads.cores`, or off one that is chosen. Startup fails if \
+                no core is left for them.",
+        value: Flag(|it| &mut it.is_exclusive),
     },
 ];

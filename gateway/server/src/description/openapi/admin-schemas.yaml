@@ -20,9 +20,10 @@
     Engine:
       description: Where the matching engine runs, as the kernel reports it. Null in a gateway that is a process of its own.
       type: [object, "null"]
-      required: [isPinned, cores, thread, threadId]
+      required: [isPinned, isExclusive, cores, thread, threadId]
       properties:
         isPinned: { type: boolean }
+        isExclusive: { type: boolean }
         cores: { type: array, items: { type: integer }, description: The cores that its thread may use }
         thread: { type: string }
         threadId: { type: integer }
