@@ -362,10 +362,14 @@ pub struct Load {
     pub tls: bool,
     #[command(flatten)]
     pub trust: Trust,
-    /// Orders and cancels per second, over all connections
-    #[arg(long, default_value_t = 10_000)]
-    pub rate: u64,
-    /// Duration of the measurement, in seconds
+    /// Orders and cancels per second, over all connections; several rates, as in 1000,5000, give a table of latencies
+    #[arg(long, default_value = "10000", value_delimiter = ',')]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
+    pub rate: Vec<u64>,
+    /// Write a chart of latency against rate to this HTML file
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub report: Option<PathBuf>,
+    /// Duration of the measurement at each rate, in seconds
     #[arg(long, default_value_t = 10)]
     pub seconds: u64,
     /// Warm-up before the measurement, in seconds

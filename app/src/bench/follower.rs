@@ -84,7 +84,8 @@ fn measure(
     let due = options.rate * (options.warm_up + options.duration).as_secs();
     thread::scope(|scope| {
         let follower = scope.spawn(|| follow(follower, is_over));
-        let listen = |subscriber: Subscriber| scope.spawn(move || subscriber.time_trades(is_over));
+        let listen =
+            |subscriber: Subscriber| scope.spawn(move || subscriber.time_trades(0, is_over));
         let listening = Vec::from_iter(subscribers.into_iter().map(listen));
         let mut shown = Progress::always("load");
         let load =

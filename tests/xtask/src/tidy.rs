@@ -37,6 +37,7 @@ const FLOATS_ALLOWED: &[&str] = &[
     "tests/xtask/",
     "tests/bench/",
     "tools/load/src/latency.rs",
+    "app/src/load/chart.rs",
     "common/sbe/src/float.rs",
     "gateway/core/src/latency/windows.rs",
     "gateway/faults/src/draw.rs",

@@ -5,6 +5,7 @@ mod batches;
 pub mod failover;
 mod outcome;
 mod sbe_responses;
+mod waiting;
 
 pub use batches::Batches;
 
@@ -15,7 +16,6 @@ use std::time::{Duration, Instant};
 
 use fix::{Message, msg_type, tag};
 use protocol::{MILLISECOND_NS, Stamp};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use sdk::{Endpoint, shown, unix_ms};
 use tls::client::BlockingStream;
 use websocket::frame::write_client_text;
@@ -188,6 +188,10 @@ impl LoadDriver {
         mut progress: impl FnMut(&Progress),
         stop: &AtomicBool,
     ) -> Result<LoadReport, LoadError> {
+        if self.options.wakes_for_responses {
+            // Without it, orders are only sent a little later.
+            let _ = platform::linux::use_precise_sleeps();
+        }
         self.start = Instant::now();
         if self.options.watches_pauses {
             let (measured_from, _) = self.receiver.window_ns;
@@ -276,14 +280,6 @@ impl LoadDriver {
         }
     }
 
-    fn sleep(&self) {
-        if self.options.poll.is_zero() {
-            std::hint::spin_loop();
-        } else {
-            std::thread::sleep(self.options.poll);
-        }
-    }
-
     /// Writes every order that is due, as far as the connections and the in-flight limit allow.
     fn send_due(&mut self, now: u64) -> Result<(), LoadError> {
         let due = self.schedule.due(now).min(self.total);
@@ -339,19 +335,6 @@ impl LoadDriver {
         report.late += u64::from(sent_ns.saturating_sub(intended_ns) > LATE_NS);
         self.next += 1;
         true
-    }
-
-    /// Returns the connections that have input, with one system call.
-    fn readable(&self) -> Vec<usize> {
-        let sockets = self.connections.iter().map(|it| it.stream.socket());
-        let mut sockets = Vec::from_iter(sockets.map(|it| PollFd::new(it, PollFlags::IN)));
-        // TLS may hold input that the socket no longer shows.
-        let is_tls = match &self.options.fix {
-            Some(fix) => fix.address.is_tls(),
-            None => self.options.ws.starts_with("wss"),
-        };
-        let reads_all = is_tls || poll(&mut sockets, Some(&Timespec::default())).is_err();
-        (0..sockets.len()).filter(|at| reads_all || !sockets[*at].revents().is_empty()).collect()
     }
 
     /// Reads all connections and counts the responses.

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use sdk::UrlError;
+use sdk::{SocketError, UrlError};
 
 use crate::session::SessionError;
 
@@ -16,6 +16,8 @@ pub enum LoadError {
     /// An error of one connection, numbered from 0.
     #[error("connection {connection}: {error}")]
     Session { connection: usize, error: SessionError },
+    #[error("the subscriber of the trades: {0}")]
+    Subscriber(SocketError),
     /// An error of the recorder's file.
     #[error("recorder: {0}")]
     Recorder(io::Error),

@@ -23,7 +23,8 @@ mod usage;
 #[cfg(test)]
 mod tests;
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
 
 pub use drive::{Batches, failover};
 pub use error::LoadError;
@@ -49,4 +50,26 @@ pub fn run(
 ) -> Result<LoadReport, LoadError> {
     options.check()?;
     drive::LoadDriver::open(options)?.run(progress, stop)
+}
+
+/// Like [`run`], beside a subscriber of the trades. Also returns their [delays](Subscriber::time_trades) after the warm-up.
+pub fn run_with_subscriber(
+    options: LoadOptions,
+    progress: impl FnMut(&Progress),
+    stop: &AtomicBool,
+) -> Result<(LoadReport, Percentiles), LoadError> {
+    options.check()?;
+    let subscriber =
+        Subscriber::open_trades(&options.ws, &options.symbols).map_err(LoadError::Subscriber)?;
+    let warm_up_us = options.warm_up.as_micros() as u64;
+    let driver = drive::LoadDriver::open(options)?;
+    let from_us = sdk::unix_us() + warm_up_us;
+    let is_over = &AtomicBool::new(false);
+    thread::scope(|scope| {
+        let listening = scope.spawn(move || subscriber.time_trades(from_us, is_over));
+        let report = driver.run(progress, stop);
+        is_over.store(true, Ordering::Release);
+        let delays = listening.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        Ok((report?, delays.map_err(LoadError::Subscriber)?.percentiles()))
+    })
 }

@@ -52,6 +52,8 @@ pub struct LoadOptions {
     pub open_orders_max: usize,
     /// The sleep between two polls of the sockets; zero spins. It is part of every latency.
     pub poll: Duration,
+    /// In place of that sleep, it waits until a response arrives or the next order is due. That takes more CPU time.
+    pub wakes_for_responses: bool,
     /// If true, order `k` goes through connection `k mod connections`, in its own write. Otherwise all orders
     /// that are due at one wake-up go through one connection, round-robin, in one write.
     pub spread: bool,
@@ -92,6 +94,7 @@ impl LoadOptions {
             in_flight_max: IN_FLIGHT_MAX,
             open_orders_max: OPEN_ORDERS_MAX,
             poll: POLL,
+            wakes_for_responses: false,
             spread: false,
             recorder: None,
             tolerate_disconnect: false,

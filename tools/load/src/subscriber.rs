@@ -17,15 +17,35 @@ pub struct Subscriber(Socket);
 impl Subscriber {
     /// Its streams are subscribed when this returns.
     pub fn open(ws: &str, symbols: &[LoadSymbol]) -> Result<Subscriber, SocketError> {
-        let names = symbols.iter().map(|symbol| symbol.symbol.to_lowercase());
-        let streams = Vec::from_iter(names.map(|name| format!("{name}@trade/{name}@depth@100ms")));
+        Subscriber::open_streams(ws, symbols, &["trade", "depth@100ms"])
+    }
+
+    /// Like [`Subscriber::open`], without the depth.
+    pub(crate) fn open_trades(ws: &str, symbols: &[LoadSymbol]) -> Result<Subscriber, SocketError> {
+        Subscriber::open_streams(ws, symbols, &["trade"])
+    }
+
+    fn open_streams(
+        ws: &str,
+        symbols: &[LoadSymbol],
+        kinds: &[&str],
+    ) -> Result<Subscriber, SocketError> {
+        let mut streams = Vec::new();
+        for LoadSymbol { symbol, .. } in symbols {
+            streams.extend(kinds.iter().map(|kind| format!("{}@{kind}", symbol.to_lowercase())));
+        }
         let path = format!("/stream?timeUnit=MICROSECOND&streams={}", streams.join("/"));
         Socket::open(ws, &path, SILENCE).map(Subscriber)
     }
 
-    /// Reads until `is_over` is set and nothing more arrives. Returns the time of each trade from its stamp to its
-    /// arrival, so the exchange must run on this machine.
-    pub fn time_trades(mut self, is_over: &AtomicBool) -> Result<Latencies, SocketError> {
+    /// Reads until `is_over` is set and all trades before that have arrived. Returns the time of each trade from its
+    /// stamp to its arrival, so the exchange must run on this machine. Trades before `from_us` do not count.
+    pub fn time_trades(
+        mut self,
+        from_us: u64,
+        is_over: &AtomicBool,
+    ) -> Result<Latencies, SocketError> {
+        let mut over_us = None;
         let mut delays = Latencies::new();
         loop {
             let message = match self.0.read() {
@@ -42,7 +62,14 @@ impl Subscriber {
             if text_after(&message, b"\"e\":") == Some(b"trade")
                 && let Some(traded_us) = number_after(&message, b"\"T\":")
             {
-                delays.record(unix_us().saturating_sub(traded_us) * 1_000);
+                let now_us = unix_us();
+                // Where others trade too, the stream is never silent.
+                if is_over.load(Ordering::Acquire) && traded_us > *over_us.get_or_insert(now_us) {
+                    return Ok(delays);
+                }
+                if traded_us >= from_us {
+                    delays.record(now_us.saturating_sub(traded_us) * 1_000);
+                }
             }
         }
     }

@@ -65,3 +65,27 @@ fn a_missing_fix_port_or_flag_is_named() {
         assert!(!load.wait().success() && load.output().contains(expected), "{expected}");
     }
 }
+
+#[test]
+fn several_rates_give_a_row_each_and_a_chart() {
+    let folder = tempfile::tempdir().unwrap();
+    let _demo = Setting::demo(folder.path()).start();
+    let common =
+        "--env data/demo.env --seconds 2 --warm-up 0 --connections 2 --rate 60,30 --report";
+    let mut failed = load(folder.path(), &format!("{common} missing/chart.html"));
+    assert!(!failed.wait().success() && failed.output().contains("choose another --report"));
+    let mut load = load(folder.path(), &format!("{common} chart.html"));
+    assert!(load.wait().success());
+    let output = load.output();
+    let page = fs::read_to_string(folder.path().join("chart.html")).unwrap();
+    for rate in [60, 30] {
+        let mut rows = output.lines().map(|line| {
+            Vec::from_iter(line.split_whitespace().map_while(|cell| cell.parse::<u64>().ok()))
+        });
+        let row = rows.find(|row| row.len() == 10 && row[0] == rate).expect(&output);
+        let (responses, trades) = row[2..].split_at(4);
+        assert!(responses.is_sorted() && trades.is_sorted() && trades[0] > 0, "{row:?}");
+        assert!(page.contains(&format!("p99 at {rate}/s: {} µs", responses[1])));
+        assert!(page.contains(&format!("max at {rate}/s: {} µs", trades[3])));
+    }
+}

@@ -1,5 +1,9 @@
 //! `outcry load`: the load generator, with accounts and keys of its own.
 
+mod chart;
+mod problems;
+mod sweep;
+
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -10,13 +14,15 @@ use drill::Venue;
 use load::fix_client::{FixAddress, FixKey};
 use load::{FixOptions, LoadOptions, Progress, run};
 use sdk::Credentials;
+use tracing::warn;
 
+pub(crate) use self::problems::RACE;
+use self::problems::{problem_of, rejections};
 use crate::arguments;
 use crate::contact::Contact;
 use crate::which_exchange::{Purpose, Role, data_flag};
 
-/// The error code for a cancel whose order is no longer open.
-pub(crate) const RACE: i64 = -2011;
+const RATES_MAX: usize = 100;
 
 /// Runs the load. Returns false if something was rejected.
 pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> Result<bool> {
@@ -28,6 +34,13 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         !uses_sbe || args.key_type.as_deref() != Some("hmac"),
         "only Binance FIX has SBE, and it needs Ed25519 keys: remove --key-type"
     );
+    ensure!(args.rate.len() <= RATES_MAX, "--rate takes at most {RATES_MAX} rates");
+    if let Some(file) = &args.report {
+        // Now, so that no measurement is lost to a wrong path.
+        let opened = std::fs::File::options().create(true).append(true).open(file);
+        opened
+            .with_context(|| format!("cannot write {}: choose another --report", file.display()))?;
+    }
     let env = env_file(args)?;
     let venue = if args.tls { Venue::with_tls(&env) } else { Venue::of(&env) }?;
     let fix_address = is_fix.then(|| fix_address(&venue, args.tls)).transpose();
@@ -38,6 +51,7 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         symbols.retain(|it| Some(&it.symbol) != venue.quiet.as_ref());
     }
     venue.check_open(&symbols)?;
+    keep_off_the_engine(&venue)?;
     // A standard FIX session outlives the run and gets every report of its account, which would slow other runs.
     let is_standard = is_fix && !uses_sbe && args.key_type.as_deref() != Some("ed25519");
     let name = |index: u16| format!("load-{}{index}", if is_standard { "fix-" } else { "" });
@@ -70,26 +84,70 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         recorder: args.recorder.clone(),
         tolerate_disconnect: args.tolerate_disconnect,
         cancel_at_end: !args.leave_open,
-        rate: args.rate,
-        watches_pauses: true,
         spread: args.spread,
         in_flight_max: args.in_flight as usize,
         ..LoadOptions::new(venue.ws.clone(), credentials, symbols)
     };
-    let mut shown = progress::Progress::always("load");
-    let due = args.rate.saturating_mul(args.seconds.saturating_add(args.warm_up));
-    let progress = |it: &Progress| shown.show(it.responses, due, it.responses);
-    let report = run(options, progress, &signals.stop);
-    shown.end();
+    let has_passed = match args.rate[..] {
+        [rate] if args.report.is_none() => run_one(options, rate, signals, out),
+        _ => run_sweep(args, &venue, &options, signals, out),
+    };
     for key in &keys {
         // The server may be down, which is the point of some runs.
         let _ = venue.remove_key(key);
     }
+    has_passed
+}
+
+fn run_one(
+    options: LoadOptions,
+    rate: u64,
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<bool> {
+    let mut shown = progress::Progress::always("load");
+    let due = rate.saturating_mul(options.duration.saturating_add(options.warm_up).as_secs());
+    let progress = |now: &Progress| shown.show(now.responses, due, now.responses);
+    let report =
+        run(LoadOptions { rate, watches_pauses: true, ..options }, progress, &signals.stop);
+    shown.end();
     let report = report?;
     writeln!(out, "{report}")?;
-    // A cancel that loses the race against a fill is not an error.
-    let races = report.rejected.get(&RACE).copied().unwrap_or(0);
-    Ok(report.rejected_total() == races && report.never_sent == 0)
+    Ok(rejections(&report) == 0 && report.never_sent == 0)
+}
+
+fn run_sweep(
+    args: &arguments::Load,
+    venue: &Venue,
+    options: &LoadOptions,
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<bool> {
+    let runs = sweep::run_each(options, &args.rate, venue.has_our_clock()?, signals, out)?;
+    if let Some(file) = &args.report {
+        let method = format!(
+            "{} s at each rate, via {}, on {} connections and {} symbols.",
+            args.seconds,
+            args.via,
+            args.connections,
+            options.symbols.len()
+        );
+        std::fs::write(file, chart::page(&runs, &method))
+            .with_context(|| format!("cannot write {}", file.display()))?;
+        writeln!(out, "wrote {}", file.display())?;
+    }
+    Ok(runs.len() == args.rate.len() && runs.iter().all(|run| problem_of(&run.report).is_none()))
+}
+
+/// Keeps the threads of this process off a core that the exchange has reserved on this machine.
+pub(crate) fn keep_off_the_engine(venue: &Venue) -> Result<()> {
+    let reserved = venue.reserved_cores()?;
+    if !reserved.is_empty()
+        && let Err(error) = platform::cores::keep_threads_off(&reserved)
+    {
+        warn!("the load shares the engine's core {reserved:?}, and so slows it down: {error}");
+    }
+    Ok(())
 }
 
 /// The file with the exchange's addresses and its admin token.
