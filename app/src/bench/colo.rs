@@ -19,6 +19,7 @@ use protocol::{OrderId, Quantity, SCALE, Side};
 use sdk::this_program;
 
 use crate::arguments;
+use crate::load::keep_off_the_engine;
 
 /// Orders in flight in the throughput test. The demo allows 200 open orders per account.
 const IN_FLIGHT: u64 = 190;
@@ -26,16 +27,33 @@ const IN_FLIGHT: u64 = 190;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-#[allow(clippy::print_stderr, reason = "progress, not a log line")]
 pub fn run(args: &arguments::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
+    measure(args, &[], signals, out)?;
+    if platform::is_portable() || thread::available_parallelism()?.get() < 2 {
+        return Ok(writeln!(out, "\n--low-latency is not measured: it needs Linux and two cores")?);
+    }
+    writeln!(out, "\nwith --low-latency:")?;
+    out.flush()?;
+    measure(args, &["--low-latency"], signals, out)
+}
+
+/// Starts an exchange with these flags, and prints its latencies.
+#[allow(clippy::print_stderr, reason = "progress, not a log line")]
+fn measure(
+    args: &arguments::BenchColo,
+    flags: &[&str],
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<()> {
     let folder = platform::temporary::folder("outcry-bench-")
         .context("cannot make a folder for the exchange")?;
     let mut serve = Command::new(this_program());
-    serve.args(["serve", "--demo", "--no-bots"]);
+    serve.args(["serve", "--demo", "--no-bots"]).args(flags);
     serve.args(["--set=demo.extras=none", "--set=log.durability=memory"]);
     let _exchange = super::start_exchange(serve, folder.path(), &args.set)?;
     let data = folder.path().join("data");
     let venue = Venue::of(&data.join("demo.env"))?;
+    keep_off_the_engine(&venue)?;
     let (mut symbols, assets) = venue.symbols(&[QUIET_SYMBOL.to_owned()])?;
     let socket = ProbeOptions {
         ws: venue.ws.clone(),
