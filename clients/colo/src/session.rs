@@ -244,8 +244,9 @@ fn completes(response: &mut Answer, event: &Event) -> bool {
         Event::CommandBegan(it) => {
             *response = Answer { request: Request(it.origin.number), ..Answer::default() }
         }
-        Event::OrderAccepted(it) => response.order = response.order.or(Some(it.order)),
-        Event::OrderAcceptedWithTerms(it) => response.order = response.order.or(Some(it.order)),
+        _ if let Some(opened) = event.opened_order() => {
+            response.order = response.order.or(Some(opened.order))
+        }
         Event::CommandRefused(it) => response.refusal = response.refusal.or(Some(it.reason)),
         _ => {}
     }

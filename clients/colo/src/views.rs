@@ -134,8 +134,7 @@ impl Views {
                 Some(Update::Balance(it.asset, Balance { free: it.free, locked: it.locked }))
             }
             Event::OrderFilled(it) => own(it.order).map(|order| Update::Fill(order, it)),
-            Event::OrderAccepted(it) => changed(it.order),
-            Event::OrderAcceptedWithTerms(it) => changed(it.order),
+            _ if let Some(opened) = event.opened_order() => changed(opened.order),
             Event::OrderActivated(it) => changed(it.order),
             Event::OrderTriggered(it) => changed(it.order),
             Event::OrderPegged(it) => changed(it.order),

@@ -23,9 +23,10 @@ impl Accounts {
     #[inline]
     pub fn is_of_contract_order(&self, event: &Event) -> bool {
         match event {
-            Event::OrderAccepted(it) => self.is_contract(it.request.instrument),
             Event::OrderFilled(it) => self.is_contract(it.instrument),
-            _ => false,
+            _ => event
+                .opened_order()
+                .is_some_and(|opened| self.is_contract(opened.request.instrument)),
         }
     }
 

@@ -61,8 +61,9 @@ impl ReportedOrders {
 #[inline]
 fn orders_of(event: &Event) -> impl Iterator<Item = (AccountId, OrderId)> + use<> {
     let (first, second) = match event {
-        Event::OrderAccepted(it) => (Some((it.request.account, it.order)), None),
-        Event::OrderAcceptedWithTerms(it) => (Some((it.request.account, it.order)), None),
+        _ if let Some(opened) = event.opened_order() => {
+            (Some((opened.request.account, opened.order)), None)
+        }
         Event::OrderActivated(it) => (Some((it.account, it.order)), None),
         Event::OrderTriggered(it) => (Some((it.account, it.order)), None),
         Event::OrderFilled(it) => (Some((it.account, it.order)), None),
@@ -128,8 +129,7 @@ impl Reporter<'_> {
         };
         let status = ord_status(order.status);
         let change = match event {
-            Event::OrderAccepted(it) => of(it.execution, status),
-            Event::OrderAcceptedWithTerms(it) => of(it.execution, status),
+            _ if let Some(opened) = event.opened_order() => of(opened.execution, status),
             Event::OrderActivated(it) => of(it.execution, status),
             // Nothing changes for its owner when an order for the close joins its auction.
             Event::OrderTriggered(_) if order.time_in_force == TimeInForce::AtClose => {

@@ -273,8 +273,7 @@ impl Store {
         let accepted =
             |it: &OrderRequest, order| (it.account, it.instrument, order, it.client_order_id, None);
         let (account, instrument, order, id, before) = match event {
-            Event::OrderAccepted(it) => accepted(&it.request, it.order),
-            Event::OrderAcceptedWithTerms(it) => accepted(&it.request, it.order),
+            _ if let Some(opened) = event.opened_order() => accepted(opened.request, opened.order),
             Event::OrderClosed(it) => {
                 (it.account, it.instrument, it.order, it.cancel_client_order_id, None)
             }

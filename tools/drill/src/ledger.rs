@@ -118,9 +118,9 @@ impl Ledger {
             self.futures.observe(&event);
             self.mirror.observe(&event);
             let (client_order_id, order) = match &event {
-                Event::OrderAccepted(accepted) => {
-                    self.first_order.get_or_insert(accepted.order.0);
-                    (&accepted.request.client_order_id, accepted.order)
+                _ if let Some(opened) = event.opened_order() => {
+                    self.first_order.get_or_insert(opened.order.0);
+                    (&opened.request.client_order_id, opened.order)
                 }
                 Event::OrderClosed(closed) => (&closed.cancel_client_order_id, closed.order),
                 Event::Trade(trade) => {

@@ -94,8 +94,9 @@ impl OrderCounts {
     #[inline]
     pub fn apply(&mut self, rules: &Rules, event: &Event, stamp: Stamp) {
         match event {
-            Event::OrderAccepted(it) => self.accepted(rules, it.request.account, stamp),
-            Event::OrderAcceptedWithTerms(it) => self.accepted(rules, it.request.account, stamp),
+            _ if let Some(opened) = event.opened_order() => {
+                self.accepted(rules, opened.request.account, stamp)
+            }
             Event::OrderRenamed(it) => self.accepted(rules, it.account, stamp),
             Event::OrderFilled(it) if it.cumulative_quantity == it.quantity => {
                 self.first_filled(rules, it.account, it.is_maker, stamp);

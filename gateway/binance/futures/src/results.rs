@@ -138,10 +138,8 @@ fn status(json: &mut Json, message: &str) {
 }
 
 fn accepted_order(event: &Event, account: AccountId) -> Option<OrderId> {
-    match event {
-        Event::OrderAccepted(it) if it.request.account == account => Some(it.order),
-        _ => None,
-    }
+    let opened = event.opened_order()?;
+    (opened.request.account == account).then_some(opened.order)
 }
 
 /// The first such event of a cancel or a modification is about the order that the request names.

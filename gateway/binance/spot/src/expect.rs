@@ -73,9 +73,7 @@ impl Expect {
                 .iter()
                 .any(|it| matches!(it, Event::CommandRefused(it) if parts.contains(&it.part)))
         };
-        let is_placed = |event: &Event| {
-            matches!(event, Event::OrderAccepted(_) | Event::OrderAcceptedWithTerms(_))
-        };
+        let is_placed = |event: &Event| event.opened_order().is_some();
         matches!(self, Expect::CancelReplace { .. })
             && rejected(&[CommandPart::Cancel])
             && !rejected(&[CommandPart::New])

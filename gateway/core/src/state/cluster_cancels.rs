@@ -10,7 +10,7 @@ use std::time::Instant;
 use protocol::command::CancelProtectedOrders;
 use protocol::event::CommandBegan;
 use protocol::fix_session::FixSessionAction;
-use protocol::{AccountId, Command, Event, OrderId, Origin, RejectReason, Stamp};
+use protocol::{AccountId, Command, Event, OpenedOrder, OrderId, Origin, RejectReason, Stamp};
 
 use super::late_orders::LateOrders;
 use super::link::{Link, with_commands};
@@ -72,7 +72,23 @@ impl ClusterCancels {
         }
     }
 
+    fn order_opened(&mut self, opened: OpenedOrder<'_>, command: &CommandBegan, is_own: bool) {
+        let account = opened.request.account;
+        if self.late.order_arrived(opened.order, account, is_own) {
+            return;
+        }
+        let is_protected = self.disconnects.iter().any(|disconnect| {
+            disconnect.account == account && (is_own || command.stamp < disconnect.closed)
+        });
+        if is_protected {
+            self.unsent.push_back(cancel(account, opened.order, opened.order));
+        }
+    }
+
     fn apply(&mut self, event: &Event, command: &CommandBegan, is_own: bool, now: Instant) {
+        if let Some(opened) = event.opened_order() {
+            return self.order_opened(opened, command, is_own);
+        }
         match event {
             Event::CommandBegan(_) => {
                 self.late.command_arrived(command.stamp, now);
@@ -89,18 +105,6 @@ impl ClusterCancels {
                 self.disconnects.retain(|disconnect| {
                     disconnect.number.is_none_or(|number| number > command.origin.number)
                 });
-            }
-            Event::OrderAccepted(accepted) => {
-                let account = accepted.request.account;
-                if self.late.order_arrived(accepted.order, account, is_own) {
-                    return;
-                }
-                let is_protected = self.disconnects.iter().any(|disconnect| {
-                    disconnect.account == account && (is_own || command.stamp < disconnect.closed)
-                });
-                if is_protected {
-                    self.unsent.push_back(cancel(account, accepted.order, accepted.order));
-                }
             }
             // The client has logged on elsewhere before it closed this connection.
             Event::FixSessionUpdated(updated)

@@ -485,13 +485,9 @@ impl EventPass<'_> {
 /// Returns the orders that a command has placed for its sender. The makers of a synthetic book are left out.
 pub fn placed_orders(events: &[Event]) -> impl Iterator<Item = OrderId> + '_ {
     let mut sender = None;
-    events.iter().filter_map(move |event| {
-        let (order, account) = match event {
-            Event::OrderAccepted(it) => (it.order, it.request.account),
-            Event::OrderAcceptedWithTerms(it) => (it.order, it.request.account),
-            _ => return None,
-        };
-        (*sender.get_or_insert(account) == account).then_some(order)
+    events.iter().filter_map(Event::opened_order).filter_map(move |opened| {
+        let account = opened.request.account;
+        (*sender.get_or_insert(account) == account).then_some(opened.order)
     })
 }
 

@@ -163,11 +163,8 @@ impl Sessions {
 fn is_acknowledgment(event: &Event) -> bool {
     match event {
         Event::OrderClosed(it) => it.status == OrderStatus::Canceled,
-        Event::OrderAccepted(_)
-        | Event::OrderAcceptedWithTerms(_)
-        | Event::OrderAmended(_)
-        | Event::OrderListDone(_) => true,
-        _ => false,
+        Event::OrderAmended(_) | Event::OrderListDone(_) => true,
+        _ => event.opened_order().is_some(),
     }
 }
 

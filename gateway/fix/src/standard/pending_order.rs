@@ -132,11 +132,9 @@ impl PendingOrder {
 /// Returns the order that a command has given its ClOrdID.
 fn named_order(events: &[Event]) -> Option<OrderId> {
     events.iter().find_map(|event| match event {
-        Event::OrderAccepted(accepted) => Some(accepted.order),
-        Event::OrderAcceptedWithTerms(accepted) => Some(accepted.order),
         Event::OrderAmended(amended) => Some(amended.order),
         Event::OrderRenamed(renamed) => Some(renamed.order),
-        _ => None,
+        _ => event.opened_order().map(|opened| opened.order),
     })
 }
 

@@ -55,6 +55,23 @@ fn a_late_cancel_on_disconnect_removes_the_old_orders_and_no_others() {
 }
 
 #[test]
+fn cancel_on_disconnect_in_a_cluster_covers_an_order_with_special_terms() {
+    let folder = tempfile::tempdir().unwrap();
+    let (_settings, servers) = three(folder.path(), |setting| setting);
+    let key = servers[1].key("demo-a", &["TRADE", "USER_DATA", "UNLIMITED"]);
+    let mut socket = Socket::open(&servers[1].ws, "/ws-api/v3?cancelOnDisconnect=true");
+    let iceberg = json!({
+        "symbol": SYMBOL, "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "10", "icebergQty": "2",
+        "price": "70", "recvWindow": 60_000,
+    });
+    socket.ok("order.place", &key.signed(iceberg, sdk::unix_us() / 1_000));
+    let mut trader = Trader::new(&servers[1], &key);
+    assert_eq!(open_prices(&mut trader), ["70.00000000"]);
+    drop(socket);
+    until("the iceberg is canceled", || open_prices(&mut trader).is_empty());
+}
+
+#[test]
 fn a_logon_that_was_sent_before_that_of_the_live_connection_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let (settings, mut servers) =

@@ -84,8 +84,8 @@ impl LoggedReports {
 
     pub(crate) fn observe(&mut self, event: &Event) {
         match event {
-            Event::OrderAccepted(it)
-                if it.request.client_order_id.as_str().starts_with(&self.prefix) =>
+            _ if let Some(it) = event.opened_order()
+                && it.request.client_order_id.as_str().starts_with(&self.prefix) =>
             {
                 let report = Report {
                     order: it.order,

@@ -47,7 +47,9 @@ impl FuturesLog {
                 let index = ACCOUNTS.iter().position(|it| Some(*it) == name);
                 self.accounts.extend(index.map(|index| (it.account, index)));
             }
-            Event::OrderAccepted(it) if self.accounts.contains_key(&it.request.account) => {
+            _ if let Some(it) = event.opened_order()
+                && self.accounts.contains_key(&it.request.account) =>
+            {
                 self.contract = Some(it.request.instrument);
                 let number =
                     it.request.client_order_id.as_str().strip_prefix(&order_prefix(&self.drill));

@@ -35,7 +35,7 @@ impl UserEvents {
     ) {
         let out = Output { time, views, keys, modify_id: None };
         match event {
-            Event::OrderAccepted(it) => out.order(it.order, "NEW", None),
+            _ if let Some(opened) = event.opened_order() => out.order(opened.order, "NEW", None),
             Event::OrderFilled(it) => {
                 let changed = self.filled.take().filter(|of| of.account == it.account);
                 out.trade_lite(it);

@@ -45,17 +45,12 @@ impl Limits {
     /// Whether [`Limits::apply`] must get this event.
     #[inline(always)]
     pub fn needs(event: &Event, accounts: &accounts::Accounts) -> bool {
-        use Event::{
-            OrderAccepted, OrderAcceptedWithTerms, OrderFilled, OrderRenamed, RateLimitSet,
-        };
-        matches!(
-            event,
-            OrderAccepted(_)
-                | OrderAcceptedWithTerms(_)
-                | OrderFilled(_)
-                | OrderRenamed(_)
-                | RateLimitSet(_)
-        ) && !accounts.is_of_contract_order(event)
+        let counts = event.opened_order().is_some()
+            || matches!(
+                event,
+                Event::OrderFilled(_) | Event::OrderRenamed(_) | Event::RateLimitSet(_)
+            );
+        counts && !accounts.is_of_contract_order(event)
     }
 
     pub fn apply(&mut self, event: &Event, stamp: Stamp) {
@@ -81,8 +76,7 @@ impl Limits {
         self.apply(event, stamp);
         let owner =
             match event {
-                Event::OrderAccepted(it) => it.request.account,
-                Event::OrderAcceptedWithTerms(it) => it.request.account,
+                _ if let Some(opened) = event.opened_order() => opened.request.account,
                 Event::CommandAnswered(_) => {
                     let reserved = request.and_then(|id| Some((id, self.reservations.get(&id)?.0)));
                     return self.counts_at_result.extend(reserved.map(|(id, account)| {
