@@ -9,15 +9,18 @@
 //! logs at `info`. Events of third-party libraries are never written, because they can contain
 //! passwords and URLs with credentials. Their errors are returned to our code, which logs them.
 
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt::{self, Write as _};
-use std::io::{Write as _, stdout};
+use std::io::{self, Write as _, stderr, stdout};
+use std::panic::PanicHookInfo;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use cli_support::progress_line::write_above;
+use cli_support::progress_line::{start_queue, write_above};
 use config::LogFormat;
 use inspect::point_in_time::utc;
 use protocol::Stamp;
 use protocol::text::OneLine;
+use rustix::fs::{FileType, fstat};
 use serde_json::Value;
 use tracing::field::Field;
 use tracing::{Event, Level, Subscriber, warn};
@@ -71,6 +74,32 @@ pub fn init() {
     {
         warn!("RUST_LOG is ignored: {error}");
     }
+}
+
+/// For a server: from now on no thread waits for the reader of standard error. A file has no reader, and is still
+/// written directly, so that a kill loses no line.
+pub fn stop_waiting_for_reader() -> io::Result<()> {
+    if fstat(stderr()).is_ok_and(|file| FileType::from_raw_mode(file.st_mode).is_file()) {
+        return Ok(());
+    }
+    start_queue(|count| {
+        let message =
+            format!("{count} log lines were dropped, because standard error was not read");
+        line_of(Level::WARN, module_path!(), message, format(), node_link::now())
+    })?;
+    // The usual hook writes directly, and a process that blocks there would never abort.
+    std::panic::set_hook(Box::new(print_panic));
+    Ok(())
+}
+
+fn print_panic(panic: &PanicHookInfo<'_>) {
+    let thread = std::thread::current();
+    let mut text = format!("thread '{}' {panic}\n", thread.name().unwrap_or("<unnamed>"));
+    let backtrace = Backtrace::capture();
+    if backtrace.status() == BacktraceStatus::Captured {
+        text += &format!("{backtrace}\n");
+    }
+    write_above(text.as_bytes());
 }
 
 /// Writes only warnings and errors from now on, unless `RUST_LOG` is set.
@@ -153,14 +182,18 @@ fn format_line(event: &Event<'_>, format: LogFormat, time: Stamp) -> String {
             name => write!(message, " {name}={value:?}"),
         };
     });
-    let (time, level) = (utc(time), event.metadata().level());
+    line_of(*event.metadata().level(), event.metadata().target(), message, format, time)
+}
+
+fn line_of(level: Level, target: &str, message: String, format: LogFormat, time: Stamp) -> String {
+    let time = utc(time);
     let mut line = String::new();
     let _ = match format {
         LogFormat::Text => write!(OneLine(&mut line), "{time} {level} outcry: {message}"),
         LogFormat::Json => write!(
             OneLine(&mut line),
             r#"{{"time":"{time}","level":"{level}","target":{},"message":{}}}"#,
-            Value::from(event.metadata().target()),
+            Value::from(target),
             Value::from(message),
         ),
     };

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::CommandFactory;
 use cli_support::escape::{EscapingWriter, escaped};
+use cli_support::progress_line;
 use inspect::explain::{self, ExplainOptions};
 use inspect::state::StateFilter;
 use inspect::{diff, state, verify};
@@ -48,19 +49,20 @@ fn main() -> ExitCode {
     if measures_time && let Some(notice) = logging::SLOW_BUILD_NOTICE {
         warn!("{notice}");
     }
-    match run_in_place(command) {
+    let status = match run_in_place(command) {
         Ok(status) => ExitCode::from(status),
         // The reader of our output has closed the pipe, which needs no message.
         Err(error) if is_broken_pipe(&error) => ExitCode::FAILURE,
         Err(error) => {
             ExitCode::from(fail(if runs_bot { BAD_INPUT } else { code_of(&error) }, &error))
         }
-    }
+    };
+    progress_line::flush();
+    status
 }
 
-#[allow(clippy::print_stderr, reason = "the command's final error")]
 fn fail(code: u8, error: &anyhow::Error) -> u8 {
-    eprintln!("outcry: {}", escaped(&format!("{error:#}")));
+    progress_line::write_above(format!("outcry: {}\n", escaped(&format!("{error:#}"))).as_bytes());
     code
 }
 
@@ -125,6 +127,15 @@ fn run_in_place(command: Command) -> Result<u8> {
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
 fn run(command: Command) -> Result<u8> {
     platform::check_choice()?;
+    let is_server = matches!(
+        command,
+        Command::Serve { .. }
+            | Command::Run(Run::Node(_) | Run::Gateway(_))
+            | Command::Cluster(Cluster { command: None, .. })
+    );
+    if is_server {
+        logging::stop_waiting_for_reader()?;
+    }
     let out = &mut EscapingWriter(BufWriter::new(stdout()));
     let mut status = 0;
     match command {

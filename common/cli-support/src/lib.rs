@@ -4,6 +4,7 @@
 pub mod atomic_file;
 pub mod escape;
 pub mod escaped;
+pub mod log_queue;
 pub mod open;
 pub mod progress;
 pub mod progress_line;

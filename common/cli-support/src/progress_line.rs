@@ -2,10 +2,14 @@
 //! gets a new line from time to time. Write errors are ignored, because standard error may be closed.
 
 use std::io::{Write, stderr};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+
+use crate::log_queue::LogQueue;
+
+static QUEUE: OnceLock<&LogQueue> = OnceLock::new();
 
 const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -66,6 +70,29 @@ impl Drop for ProgressLine {
 
 /// Writes complete lines to standard error in one write, above the progress line if there is one.
 pub fn write_above(lines: &[u8]) {
+    let Some(queue) = QUEUE.get() else { return write_now(lines) };
+    queue.push(lines);
+    if std::thread::panicking() {
+        // The process may abort at any moment.
+        queue.flush();
+    }
+}
+
+/// From now on [`write_above`] never waits for a reader. Call [`flush`] before the process exits.
+pub fn start_queue(notice: fn(u64) -> String) -> std::io::Result<()> {
+    let queue = LogQueue::start(write_now, notice)?;
+    assert!(QUEUE.set(queue).is_ok(), "the queue is started once");
+    Ok(())
+}
+
+/// Gives a reader a moment to take the queued lines.
+pub fn flush() {
+    if let Some(queue) = QUEUE.get() {
+        queue.flush();
+    }
+}
+
+fn write_now(lines: &[u8]) {
     let write = || stderr().write_all(lines);
     let _ = visible_line().as_ref().map_or_else(write, |line| line.suspend(write));
 }

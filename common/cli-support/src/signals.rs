@@ -28,6 +28,7 @@ impl Signals {
                 while ended.recv_timeout(RECOVERY_POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                     if self.stop.load(Ordering::Acquire) {
                         info!("stopped while it recovered; the next start does it again");
+                        crate::progress_line::flush();
                         std::process::exit(0);
                     }
                 }
