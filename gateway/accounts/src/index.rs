@@ -35,12 +35,17 @@ struct Page {
 }
 
 /// The orders as they were at one moment. Another thread may read them while the table changes.
-pub(crate) struct FrozenOrders(Vec<(u64, Arc<Entries>)>);
+pub struct FrozenOrders(Vec<(u64, Arc<Entries>)>);
 
 impl FrozenOrders {
+    pub fn get(&self, id: OrderId) -> Option<&Order> {
+        let (page, entry) = place(id);
+        let index = self.0.binary_search_by_key(&page, |(number, _)| *number).ok()?;
+        self.0[index].1[entry].as_deref()
+    }
+
     /// Passes each order to the callback, by ascending id.
-    pub(crate) fn for_each(mut self, mut callback: impl FnMut(&Order)) {
-        self.0.sort_unstable_by_key(|(number, _)| *number);
+    pub(crate) fn for_each(self, mut callback: impl FnMut(&Order)) {
         for (_, orders) in self.0 {
             orders.iter().flatten().for_each(|order| callback(order));
         }
@@ -97,6 +102,7 @@ impl Orders {
             black_box(shard.values().map(|page| Arc::count(&page.orders)).sum::<usize>());
             pages.extend(shard.iter().map(|(number, page)| (*number, Arc::clone(&page.orders))));
         }
+        pages.sort_unstable_by_key(|(number, _)| *number);
         FrozenOrders(pages)
     }
 

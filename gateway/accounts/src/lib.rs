@@ -36,6 +36,7 @@ pub use activity::{Activity, Amendment, Fill, Gone, Prevented};
 pub use futures::account::{FillOutcome, FuturesAccount, Income, IncomeKind, Settings, Wallet};
 pub use futures::algos::AlgoOrder;
 pub use futures::margin::{MarginSummary, OpenNotionals, PositionFigures};
+pub use index::FrozenOrders;
 pub use lists::{Leg, Lists, OrderList};
 pub use order::Order;
 pub use page::{Owner, Page};
@@ -350,6 +351,11 @@ impl Accounts {
     /// Like [`Accounts::order`], and returns orders on contracts too.
     pub fn any_order(&self, id: OrderId) -> Option<&Order> {
         self.orders.get(id)
+    }
+
+    /// The orders of [`Accounts::any_order`] as they are now, for a reader that takes long. It copies none.
+    pub fn frozen_orders(&self) -> FrozenOrders {
+        self.orders.freeze()
     }
 
     /// Returns the list that an order belongs to, if it is kept.

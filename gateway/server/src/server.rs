@@ -277,11 +277,11 @@ async fn web_ui_route(
 }
 
 async fn openapi_route(headers: HeaderMap) -> Response {
-    description::handle(&description::OPENAPI, &headers)
+    description::handle(&description::OPENAPI, headers).await
 }
 
 async fn asyncapi_route(headers: HeaderMap) -> Response {
-    description::handle(&description::ASYNCAPI, &headers)
+    description::handle(&description::ASYNCAPI, headers).await
 }
 
 async fn metrics_route(

@@ -115,12 +115,13 @@ fn offer_inline_reading(gateway: &Arc<Gateway>) {
 fn run_view_slice(gateway: &Gateway) -> Result<bool, EventLogError> {
     let (mut core, began) = (gateway.views(), Instant::now());
     core.sweep();
-    while core.pump()? {
-        if began.elapsed() > TIME_SLICE {
-            return Ok(true);
-        }
+    let mut is_behind = false;
+    while !is_behind && core.pump()? {
+        is_behind = began.elapsed() > TIME_SLICE;
     }
-    Ok(false)
+    // The subscribers are woken when the lock is released.
+    drop(core);
+    Ok(gateway.views().continue_one() || is_behind)
 }
 
 fn demand_for_views(gateway: &Gateway) -> Demand {

@@ -6,10 +6,11 @@ use crate::earlier::Earlier;
 use crate::interval::{Calendar, Interval};
 use crate::past::PastCandles;
 use crate::pauses::Pauses;
-use crate::periods::Selection;
+use crate::periods::{Periods, Selection};
 use crate::recent::Recent;
 use crate::stops::Stops;
 use crate::trades::TradeRow;
+use core::ops::Range;
 use history_files::{Blocks, RowList};
 use protocol::{Price, Stamp};
 use std::sync::Arc;
@@ -163,11 +164,48 @@ impl Candles {
         self.selected(self.select(interval, (start, end), limit, now, offset_minutes), &self.pauses)
     }
 
-    pub(crate) fn selected(&self, mut selection: Selection, pauses: &Pauses) -> Vec<Candle> {
+    /// Like [`Candles::candles`], for a caller that takes them in several steps while trading goes on. They are those
+    /// of this moment.
+    pub fn detached(
+        &self,
+        interval: Interval,
+        span: (Option<Stamp>, Option<Stamp>),
+        limit: usize,
+        now: Stamp,
+        offset_minutes: i32,
+    ) -> impl Iterator<Item = Candle> + Send + use<> {
+        self.detach(self.select(interval, span, limit, now, offset_minutes), &self.pauses)
+    }
+
+    pub(crate) fn detach(
+        &self,
+        selection: Selection,
+        pauses: &Pauses,
+    ) -> impl Iterator<Item = Candle> + Send + use<> {
+        let source = selection.calendar.source();
+        let detach = |(periods, needed): (Periods, Range<Stamp>)| {
+            let close = self.close_before(source, needed.start);
+            let bars = self.bars_from(source, needed.start);
+            let bars = Vec::from_iter(bars.take_while(|bar| bar.open_stamp < needed.end));
+            periods.candles(self.earlier.clone(), pauses.clone(), close, bars.into_iter())
+        };
+        self.periods(selection).map(detach).into_iter().flatten()
+    }
+
+    pub(crate) fn selected(&self, selection: Selection, pauses: &Pauses) -> Vec<Candle> {
+        let source = selection.calendar.source();
+        let Some((periods, needed)) = self.periods(selection) else { return Vec::new() };
+        let close = self.close_before(source, needed.start);
+        let bars = self.bars_from(source, needed.start);
+        periods.candles(self.earlier.as_ref(), pauses, close, bars).collect()
+    }
+
+    /// Returns the selected periods that have a candle, and the time whose bars they need.
+    fn periods(&self, mut selection: Selection) -> Option<(Periods, Range<Stamp>)> {
         let (calendar, source) = (selection.calendar, selection.calendar.source());
         let first_traded = self.first_index(source, &calendar);
         let first_earlier = self.earlier.as_ref().and_then(|it| it.first_period(&calendar));
-        let Some(first) = first_earlier.or(first_traded) else { return Vec::new() };
+        let first = first_earlier.or(first_traded)?;
         let mut known_from = Stamp(0);
         if let (Some(earlier), Some(first_traded)) = (&self.earlier, first_traded)
             && self.kept_from(source).is_some()
@@ -177,10 +215,8 @@ impl Candles {
             known_from = calendar.open(first_traded);
         }
         let periods = selection.periods(first);
-        let Some((open, _)) = periods.span() else { return Vec::new() };
-        let open = open.max(known_from);
-        let (close, bars) = (self.close_before(source, open), self.bars_from(source, open));
-        periods.candles(self.earlier.as_ref(), pauses, close, bars)
+        let (open, end) = periods.span()?;
+        Some((periods, open.max(known_from)..end))
     }
 
     /// Converts the arguments of [`Candles::candles`] to the numbers of periods.

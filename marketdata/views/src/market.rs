@@ -607,7 +607,7 @@ impl Instrument {
         AveragePrice { price: if is_hidden { Price::ZERO } else { average.price }, ..average }
     }
 
-    /// The candles of a contract's price, selected as in [`Candles::candles`]. The gaps of a recording have none.
+    /// The candles of a contract's price, selected as in [`Candles::detached`]. The gaps of a recording have none.
     pub fn price_candles(
         &self,
         series: PriceSeries,
@@ -615,17 +615,17 @@ impl Instrument {
         span: (Option<Stamp>, Option<Stamp>),
         limit: usize,
         now: Stamp,
-    ) -> Vec<Candle> {
-        let Some(contract) = &self.contract else { return Vec::new() };
+    ) -> Option<impl Iterator<Item = Candle> + Send + use<>> {
+        let contract = self.contract.as_ref()?;
         let is_recorded = self.candles.past().is_some_and(|it| !it.is_of_venue());
         let prices = &contract.prices.0[series as usize];
         let periods_of = if is_recorded { &self.candles } else { prices };
         let pauses = if series == PriceSeries::Ratio { Pauses::NONE } else { &self.candles.pauses };
-        let mut candles = prices.selected(periods_of.select(interval, span, limit, now, 0), pauses);
-        for it in &mut candles {
+        let candles = prices.detach(periods_of.select(interval, span, limit, now, 0), pauses);
+        Some(candles.map(|mut it| {
             (it.volume, it.quote, it.taker_buy_volume, it.taker_buy_quote) = Default::default();
-        }
-        candles
+            it
+        }))
     }
 
     /// Whether its recording begins later than the clock. Its reference price is then a future price.

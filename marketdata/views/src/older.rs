@@ -85,7 +85,9 @@ impl CandlePage {
         let first = first.or_else(|| self.kept.first().map(|bar| bar.open_stamp));
         let Some(periods) = self.periods(first) else { return Vec::new() };
         let older = older.into_iter().filter(|bar| !self.replaced.contains(&bar.open_stamp));
-        periods.candles(self.earlier.as_ref(), &self.pauses, close, older.chain(self.kept))
+        periods
+            .candles(self.earlier.as_ref(), &self.pauses, close, older.chain(self.kept))
+            .collect()
     }
 
     fn periods(&self, first_trade: Option<Stamp>) -> Option<Periods> {

@@ -1,5 +1,6 @@
 //! The periods that a request for candles selects, and the candles of those periods.
 
+use core::borrow::Borrow;
 use core::ops::Range;
 
 use protocol::{Price, Stamp};
@@ -62,23 +63,25 @@ impl Periods {
 
     /// Returns the candle of each period. `bars` have the same or a shorter interval, and `close` is the price of
     /// the last trade before them. `earlier` has the candles before the first trade.
+    /// A generated candle is computed when it is taken, which can take a millisecond.
     pub(crate) fn candles(
         self,
-        earlier: Option<&Earlier>,
-        pauses: &Pauses,
+        earlier: Option<impl Borrow<Earlier>>,
+        pauses: impl Borrow<Pauses>,
         mut close: Option<Price>,
         bars: impl Iterator<Item = Bar>,
-    ) -> Vec<Candle> {
+    ) -> impl Iterator<Item = Candle> {
+        let Periods { calendar, ranges } = self;
         let mut bars = bars.peekable();
-        let first_earlier = earlier.and_then(|it| it.first_period(&self.calendar));
-        let mut candles = Vec::new();
-        for index in self.ranges.into_iter().flatten() {
-            let (open, next_open) = (self.calendar.open(index), self.calendar.open(index + 1));
+        let first_earlier = earlier.as_ref().and_then(|it| it.borrow().first_period(&calendar));
+        ranges.into_iter().flatten().filter_map(move |index| {
+            let earlier: Option<&Earlier> = earlier.as_ref().map(Borrow::borrow);
+            let (open, next_open) = (calendar.open(index), calendar.open(index + 1));
             while let Some(skipped) = bars.next_if(|bar| bar.open_stamp < open) {
                 close = Some(skipped.close);
             }
             let traded = core::iter::from_fn(|| bars.next_if(|bar| bar.open_stamp < next_open));
-            let traded = pauses.complete(Bar::merged(traded), open, next_open);
+            let traded = pauses.borrow().complete(Bar::merged(traded), open, next_open);
             close = traded.map(|bar| bar.close).or(close);
             let is_earlier = first_earlier.is_some_and(|first| first <= index)
                 && earlier.is_some_and(|it| open <= it.ends());
@@ -89,8 +92,7 @@ impl Periods {
                     close.filter(|_| !is_earlier).or_else(|| earlier?.price_before(open))?;
                 Some(Bar::without_trades(open, close))
             });
-            candles.extend(bar.map(|bar| bar.candle(open, next_open)));
-        }
-        candles
+            bar.map(|bar| bar.candle(open, next_open))
+        })
     }
 }

@@ -268,6 +268,9 @@ fn respond(
     match recall(&core.views, &call) {
         Ok(HistoryResponse::AwaitsCandles) => panic!("nothing is mirrored"),
         Ok(HistoryResponse::Complete(text)) => (text, false),
+        Ok(HistoryResponse::Sliced(mut work)) => {
+            (work(&core.views, std::time::Duration::MAX).unwrap(), false)
+        }
         Ok(HistoryResponse::Older(older)) => {
             (older(tables.unwrap()).unwrap_or_else(|error| error.body()), true)
         }

@@ -16,6 +16,7 @@ pub mod endpoint;
 pub mod history_query;
 pub mod market_data;
 pub mod not_found;
+pub mod open_orders;
 mod other_apis;
 pub mod params;
 pub mod payload;

@@ -23,10 +23,9 @@ use crate::api::Api;
 use crate::console;
 use crate::credentials::{Credentials, session_key};
 use crate::endpoint::{Blocking, Call, Caller, Endpoint, Handler};
-use crate::history_query::{HistoryResponse, Older};
+use crate::history_query::{HistoryResponse, Older, Sliced};
 use crate::params::Params;
 use crate::reply::{ApiResponse, Reply};
-use crate::rows::Rows;
 use binance_streams::{ListenKeyAction, ListenKeyRequest};
 
 /// The most queries that wait for the view thread. Further ones get -1008.
@@ -64,7 +63,7 @@ enum Outcome {
     Complete(String),
     Older(Older),
     AwaitsCandles,
-    Rows(Rows),
+    Sliced(Sliced),
     Blocking(Blocking),
 }
 
@@ -216,7 +215,7 @@ impl Query {
         let Query { endpoint, params, now, caller, mut reply, used, .. } = self;
         match (outcome, &core.shared.history) {
             (Ok(Outcome::Complete(body)), _) => reply.send(ApiResponse { result: Ok(body), used }),
-            (Ok(Outcome::Rows(rows)), _) => write_rows(core, rows, reply, used),
+            (Ok(Outcome::Sliced(work)), _) => run_slice(core, work, reply, used, caller.is_some()),
             (Ok(Outcome::Blocking(build)), _) => {
                 let_others_pass(&mut reply);
                 tokio::task::spawn_blocking(move || {
@@ -309,10 +308,14 @@ impl Query {
             Handler::Query(query) => Outcome::Complete(query(views, call)?),
             Handler::History(query) => match query(views, call)? {
                 HistoryResponse::Complete(body) => Outcome::Complete(body),
+                HistoryResponse::Sliced(work) => Outcome::Sliced(work),
                 HistoryResponse::Older(older) => Outcome::Older(older),
                 HistoryResponse::AwaitsCandles => Outcome::AwaitsCandles,
             },
-            Handler::Rows(query) => Outcome::Rows(query(views, call)?),
+            Handler::Rows(query) => {
+                let mut rows = query(views, call)?;
+                Outcome::Sliced(Box::new(move |views, time| rows.write(&views.market, time)))
+            }
             Handler::Blocking(query) | Handler::Snapshot(query) => {
                 Outcome::Blocking(query(views, call)?)
             }
@@ -329,8 +332,8 @@ impl Query {
         stale.swap(copy, &mut core.views);
         let outcome = match self.run(&core.shared, &core.views) {
             Ok(Outcome::Older(_)) => None,
-            Ok(Outcome::Rows(mut rows)) => {
-                rows.write(&core.views.market, Duration::MAX).map(|it| Ok(Outcome::Complete(it)))
+            Ok(Outcome::Sliced(mut work)) => {
+                work(&core.views, Duration::MAX).map(|body| Ok(Outcome::Complete(body)))
             }
             outcome => Some(outcome),
         };
@@ -347,14 +350,25 @@ fn let_others_pass(reply: &mut Reply) {
     }
 }
 
-/// Writes rows for one time slice, and continues after the events and queries that have come meanwhile.
-fn write_rows(core: &ViewCore, mut rows: Rows, mut reply: Reply, used: RateLimitUsage) {
-    if let Some(result) = read_checked(|| rows.write(&core.views.market, TIME_SLICE)).transpose() {
+/// Works for one time slice, and continues after the events and queries that have come meanwhile. Account data
+/// keeps its place in the send queue, so that no later execution report overtakes it.
+fn run_slice(
+    core: &mut ViewCore,
+    mut work: Sliced,
+    mut reply: Reply,
+    used: RateLimitUsage,
+    keeps_place: bool,
+) {
+    if let Some(result) = read_checked(|| work(&core.views, TIME_SLICE)).transpose() {
         return reply.send(ApiResponse { result, used });
     }
-    reply.on_socket().into_iter().for_each(|it| it.release_place());
-    core.queue
-        .push(core.queue.readable(), Box::new(move |core| write_rows(core, rows, reply, used)));
+    if reply.is_abandoned() {
+        return;
+    }
+    if !keeps_place && let Some(socket) = reply.on_socket() {
+        socket.release_place();
+    }
+    core.continue_later(Box::new(move |core| run_slice(core, work, reply, used, keeps_place)));
 }
 
 /// Passes a request about a listen key to the view thread, which publishes to the key's subscribers. `reply` is

@@ -106,6 +106,16 @@ impl Reply {
         matches!(self, Reply::Rest { is_sbe: true, .. } | Reply::SbeSocket(_))
     }
 
+    /// Whether nobody waits for the response any more.
+    pub(crate) fn is_abandoned(&self) -> bool {
+        match self {
+            Reply::Rest { sender, .. } => sender.is_closed(),
+            Reply::Socket { outbox, .. } | Reply::SbeSocket(SbeReply { outbox, .. }) => {
+                outbox.is_abandoned()
+            }
+        }
+    }
+
     /// Returns `None` over REST, where a connection has one request at a time.
     pub(crate) fn on_socket(&mut self) -> Option<&mut PendingResponse> {
         match self {

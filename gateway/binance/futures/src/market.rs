@@ -130,23 +130,23 @@ fn pair<'a>(views: &'a Views, call: &Call<'_>) -> Result<&'a Instrument, ApiErro
     Ok(listed.map_err(|_| ApiError::new(-4144, "Invalid pair"))?.0)
 }
 
-fn price_candles(call: &Call<'_>, instrument: &Instrument, series: PriceSeries) -> QueryResult {
+fn price_candles(call: &Call<'_>, instrument: &Instrument, series: PriceSeries) -> HistoryResult {
     let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
     let candles = instrument.price_candles(series, interval, (start, end), limit, call.now);
     // The premium is the ratio less 1.
     let offset = if series == PriceSeries::Ratio { SCALE.into() } else { 0 };
-    Ok(market_data::candle_rows(call.unit, &candles, Amount(offset)))
+    Ok(market_data::candles_in_slices(call.unit, candles.into_iter().flatten(), Amount(offset)))
 }
 
-pub(crate) fn mark_candles(views: &Views, call: &Call<'_>) -> QueryResult {
+pub(crate) fn mark_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
     price_candles(call, read::contract(&views.market, call.params)?.0, PriceSeries::Mark)
 }
 
-pub(crate) fn index_candles(views: &Views, call: &Call<'_>) -> QueryResult {
+pub(crate) fn index_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
     price_candles(call, pair(views, call)?, PriceSeries::Index)
 }
 
-pub(crate) fn premium_candles(views: &Views, call: &Call<'_>) -> QueryResult {
+pub(crate) fn premium_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
     price_candles(call, read::contract(&views.market, call.params)?.0, PriceSeries::Ratio)
 }
 

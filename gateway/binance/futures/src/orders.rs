@@ -4,8 +4,9 @@ use std::borrow::Cow;
 
 use accounts::{Account, Order};
 use binance_api::endpoint::Call;
-use binance_api::history_query::bounded;
+use binance_api::history_query::{HistoryResponse, bounded};
 use binance_api::not_found::not_found;
+use binance_api::open_orders;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
@@ -49,14 +50,13 @@ fn order_history(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryRe
     }))
 }
 
-pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> Result<HistoryResponse, ApiError> {
     let (account, mut ids) = (read::account(views, call)?, Vec::new());
     for (instrument, _) in read::contracts(views, call.params)? {
         ids.extend(account.on(instrument.id).into_iter().flat_map(|activity| activity.open()));
     }
     ids.sort_unstable();
-    let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
-    Ok(Json::objects(call.unit, orders, |json, order| queried_order(json, views, order)))
+    Ok(open_orders::response(views, call.unit, ids, queried_order))
 }
 
 pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {

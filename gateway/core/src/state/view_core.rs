@@ -1,6 +1,6 @@
 //! The work of the view thread: it applies the event log to the [`Views`], publishes market data, and runs queries.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::thread;
 
@@ -56,6 +56,8 @@ pub struct ViewCore {
     pub order_book_source: Option<Arc<OrderBookSource>>,
     /// The queries that wait for a mirror's candles. They run again when some arrive, and once a second.
     pub awaiting_candles: Vec<Job<ViewCore>>,
+    /// The next slices of long queries. A connection has at most one.
+    continuations: VecDeque<Job<ViewCore>>,
     link: Box<dyn EventLink>,
     /// The end of the events that are all applied, and of those that are being applied.
     position: u64,
@@ -100,6 +102,7 @@ impl ViewCore {
             feed_link: None,
             order_book_source: None,
             awaiting_candles: Vec::new(),
+            continuations: VecDeque::new(),
             link,
             position,
             target: position,
@@ -181,6 +184,24 @@ impl ViewCore {
         self.apis.skip_idle(views);
         self.queue.set_sequence(views.sequence);
         Ok(true)
+    }
+
+    /// Queues the next slice of a long query. All events and short queries go first.
+    pub fn continue_later(&mut self, job: Job<ViewCore>) {
+        self.continuations.push_back(job);
+        // The first slice may have run on an order thread.
+        self.queue.job_added.notify_one();
+    }
+
+    /// Runs one such slice, so that many long queries delay the others no more than one does. Returns whether more wait.
+    pub fn continue_one(&mut self) -> bool {
+        // Not inside a command, of which a slice would see only a part.
+        if self.target == self.position
+            && let Some(job) = self.continuations.pop_front()
+        {
+            job(self);
+        }
+        !self.continuations.is_empty()
     }
 
     /// Whether a client waits for what the views publish.

@@ -633,6 +633,11 @@ impl PendingResponse {
         }
     }
 
+    /// Whether its connection has ended.
+    pub fn is_abandoned(&self) -> bool {
+        self.outbox.is_closed()
+    }
+
     /// Sets whether the connection's later requests wait for this response.
     pub fn pause_reading(&mut self, is_paused: bool) {
         self.pause = is_paused.then(|| ReadPause::of(&self.outbox));

@@ -12,7 +12,7 @@ use protocol::{Bytes, Envelope, KeyKind, TransferDirection};
 use serde::Deserialize;
 
 use super::futures::write_positions;
-use super::request::{Admin, AdminResult, amount, find, list, object, rejection};
+use super::request::{Admin, AdminResult, amount, find, object, rejection};
 use accounts::{Account, Key};
 
 const KEY_CHARACTERS: &[u8; 64] =
@@ -79,14 +79,14 @@ struct Moved {
 }
 
 impl Admin<'_> {
-    pub(super) fn accounts(&self) -> AdminResult {
-        let core = self.core()?;
-        Ok(list(|json| {
-            core.views
-                .accounts
-                .iter()
-                .for_each(|it| json.object(|json| write_account(json, &core.views, it)));
-        }))
+    pub(super) async fn accounts(&self) -> AdminResult {
+        let ids = Vec::from_iter(self.core()?.views.accounts.iter().map(|account| account.id));
+        self.list_in_slices(&ids, |json, views, id| {
+            if let Some(account) = views.accounts.account(*id) {
+                json.object(|json| write_account(json, views, account));
+            }
+        })
+        .await
     }
 
     pub(super) fn account(&self, name: &str) -> AdminResult {
@@ -127,17 +127,21 @@ impl Admin<'_> {
         self.account(name)
     }
 
-    pub(super) fn keys(&self, of: Option<&str>) -> AdminResult {
-        let core = self.core()?;
-        let account = of.map(|name| find(&core.views, name).map(|it| it.id)).transpose()?;
-        let mut keys: Vec<(&ApiKey, &Key)> = core.views.accounts.keys.iter().collect();
-        keys.retain(|(_, it)| account.is_none_or(|account| it.account == account));
-        keys.sort_by_key(|(key, _)| key.as_str());
-        Ok(list(|json| {
-            for (key, it) in keys {
-                json.object(|json| write_key(json, &core.views, key, it));
+    pub(super) async fn keys(&self, of: Option<&str>) -> AdminResult {
+        let mut names: Vec<ApiKey> = {
+            let core = self.core()?;
+            let account = of.map(|name| find(&core.views, name).map(|it| it.id)).transpose()?;
+            let keys = core.views.accounts.keys.iter();
+            let wanted = keys.filter(|(_, it)| account.is_none_or(|account| it.account == account));
+            wanted.map(|(name, _)| *name).collect()
+        };
+        names.sort_unstable_by(|one, other| one.as_str().cmp(other.as_str()));
+        self.list_in_slices(&names, |json, views, name| {
+            if let Some(key) = views.accounts.keys.get(name) {
+                json.object(|json| write_key(json, views, name, key));
             }
-        }))
+        })
+        .await
     }
 
     /// Adds a key. A generated secret is in this response, and is never shown again.

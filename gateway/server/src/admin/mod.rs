@@ -185,14 +185,14 @@ impl Admin<'_> {
     async fn route(&self, method: &Method, path: &[&str]) -> AdminResult {
         match (method.as_str(), path) {
             ("GET", ["state"]) => self.state(),
-            ("GET", ["accounts"]) => self.accounts(),
+            ("GET", ["accounts"]) => self.accounts().await,
             ("POST", ["accounts"]) => self.define_account().await,
             ("GET", ["accounts", name]) => self.account(name),
             ("PUT", ["accounts", name]) => self.change_account(name).await,
             ("GET", ["accounts", name, "performance"]) => self.performance(name).await,
-            ("GET", ["accounts", name, "keys"]) => self.keys(Some(name)),
+            ("GET", ["accounts", name, "keys"]) => self.keys(Some(name)).await,
             ("POST", ["accounts", name, "keys"]) => self.add_key(name).await,
-            ("GET", ["keys"]) => self.keys(None),
+            ("GET", ["keys"]) => self.keys(None).await,
             ("PUT", ["keys", key]) => self.change_key(key).await,
             ("DELETE", ["keys", key]) => self.remove_key(key).await,
             ("POST", ["deposits"]) => self.transfer(TransferDirection::Deposit).await,

@@ -57,6 +57,24 @@ impl Admin<'_> {
         self.gateway.current_views().map_err(|_| ApiError::shutting_down())
     }
 
+    /// Writes a list that may be long, and lets the view thread do its other work in between.
+    pub(super) async fn list_in_slices<T>(
+        &self,
+        items: &[T],
+        write: fn(&mut Json, &Views, &T),
+    ) -> AdminResult {
+        const ITEMS_PER_SLICE: usize = 200;
+        let mut json = Json::resume("[".to_owned(), TimeUnit::Millisecond);
+        for (index, slice) in items.chunks(ITEMS_PER_SLICE).enumerate() {
+            if index > 0 {
+                tokio::task::yield_now().await;
+            }
+            let core = self.core()?;
+            slice.iter().for_each(|item| write(&mut json, &core.views, item));
+        }
+        Ok(json.close("]"))
+    }
+
     /// Sends a command and waits until it was executed. Returns the number of orders that it closed.
     pub(super) async fn submit(&self, command: impl Into<Command>) -> Result<u64, ApiError> {
         let response = {

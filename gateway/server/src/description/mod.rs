@@ -16,6 +16,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG, VARY};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 use gateway_core::wire::http::with_cors;
+use tokio::task::spawn_blocking;
 
 use crate::web_ui::files::File;
 
@@ -64,8 +65,10 @@ pub(crate) static ASYNCAPI: LazyLock<File> =
     LazyLock::new(|| File::new(YAML, Bytes::from(asyncapi())));
 
 /// Serves one of the descriptions. Any origin may read it, because nothing in it is secret.
-pub(crate) fn handle(file: &File, headers: &HeaderMap) -> Response {
-    let mut response = file.handle(headers);
+pub(crate) async fn handle(file: &'static LazyLock<File>, headers: HeaderMap) -> Response {
+    // The first request generates it, which would hold the view thread for 20 ms. A panic there is repeated here.
+    let _ = spawn_blocking(|| _ = LazyLock::force(file)).await;
+    let mut response = file.handle(&headers);
     let own = response.headers_mut();
     own.insert(CONTENT_TYPE, HeaderValue::from_static(YAML));
     own.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
@@ -82,17 +85,17 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn a_cached_description_gets_not_modified() {
-        for file in [&*OPENAPI, &*ASYNCAPI] {
-            let first = handle(file, &HeaderMap::new());
+    #[tokio::test]
+    async fn a_cached_description_gets_not_modified() {
+        for file in [&OPENAPI, &ASYNCAPI] {
+            let first = handle(file, HeaderMap::new()).await;
             assert_eq!(
                 (first.status(), first.headers()[CONTENT_TYPE].as_bytes()),
                 (StatusCode::OK, YAML.as_bytes())
             );
             assert!(!first.headers().contains_key(CONTENT_ENCODING));
             let known = HeaderMap::from_iter([(IF_NONE_MATCH, first.headers()[ETAG].clone())]);
-            assert_eq!(handle(file, &known).status(), StatusCode::NOT_MODIFIED);
+            assert_eq!(handle(file, known).await.status(), StatusCode::NOT_MODIFIED);
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Candles from the views and the history database.
 
+use std::time::Instant;
+
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::Views;
@@ -35,9 +37,8 @@ pub fn candles_of(
     }
     let page = || candles.older_page(interval, span, limit, now, offset);
     let Some(page) = page().filter(|_| call.shared.has_history()) else {
-        let (start, end) = span;
-        let candles = candles.candles(interval, start, end, limit, now, offset);
-        return Ok(HistoryResponse::Complete(candle_rows(unit, &candles, Amount::ZERO)));
+        let candles = candles.detached(interval, span, limit, now, offset);
+        return Ok(candles_in_slices(unit, candles, Amount::ZERO));
     };
     let symbol = instrument.definition.symbol;
     let moment = point_after(views, Stamp(page.kept_from().0.saturating_sub(1)));
@@ -52,8 +53,26 @@ pub fn candles_of(
     })))
 }
 
-/// `offset` is subtracted from each price.
-pub fn candle_rows(unit: TimeUnit, candles: &[Candle], offset: Amount) -> String {
+/// Generating a thousand candles takes a good part of a second. `offset` is subtracted from each price.
+pub fn candles_in_slices(
+    unit: TimeUnit,
+    mut candles: impl Iterator<Item = Candle> + Send + 'static,
+    offset: Amount,
+) -> HistoryResponse {
+    let mut taken = Vec::new();
+    HistoryResponse::Sliced(Box::new(move |_, time_slice| {
+        let began = Instant::now();
+        for candle in &mut candles {
+            taken.push(candle);
+            if began.elapsed() >= time_slice {
+                return None;
+            }
+        }
+        Some(candle_rows(unit, &taken, offset))
+    }))
+}
+
+fn candle_rows(unit: TimeUnit, candles: &[Candle], offset: Amount) -> String {
     Json::list(unit, |json| {
         for candle in candles {
             json.array(|json| row(json, candle, offset));

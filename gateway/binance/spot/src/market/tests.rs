@@ -67,8 +67,10 @@ macro_rules! kept {
         pub(super) fn $name(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
             let mut venue = crate::testing::Venue::new();
             venue.views.market = market.clone();
-            match crate::market::$module::$name(&venue.core().views, call)? {
+            let core = venue.core();
+            match crate::market::$module::$name(&core.views, call)? {
                 HistoryResponse::Complete(text) => Ok(text),
+                HistoryResponse::Sliced(mut work) => Ok(std::iter::repeat_with(|| work(&core.views, std::time::Duration::ZERO)).flatten().next().unwrap()),
                 HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles => panic!("asks for more than the views keep"),
             }
         }

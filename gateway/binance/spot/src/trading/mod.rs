@@ -218,7 +218,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         &[],
         &["symbol"],
         open_orders_weight,
-        Handler::Query(queries::open_orders),
+        Handler::History(queries::open_orders),
     ),
     signed(
         Method::AllOrders,

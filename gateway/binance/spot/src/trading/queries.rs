@@ -9,7 +9,9 @@ use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
 use crate::executions;
 use accounts::{Activity, Order, OrderList};
 use binance_api::endpoint::Call;
+use binance_api::history_query::HistoryResponse;
 use binance_api::not_found::not_found;
+use binance_api::open_orders;
 use binance_api::params::Params;
 
 type QueryResult = Result<String, ApiError>;
@@ -37,7 +39,7 @@ fn write_order(views: &Views, json: &mut Json, order: &Order) {
 }
 
 /// `GET /api/v3/openOrders`
-pub(super) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+pub(super) fn open_orders(views: &Views, call: &Call<'_>) -> Result<HistoryResponse, ApiError> {
     let account = call.account()?;
     let open: Vec<OrderId> = match call.params.has("symbol") {
         true => {
@@ -46,8 +48,9 @@ pub(super) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
         }
         false => views.accounts.account(account).map_or(Vec::new(), |account| account.open()),
     };
-    let orders: Vec<&Order> = open.into_iter().filter_map(|id| views.accounts.order(id)).collect();
-    Ok(Json::objects(call.unit, orders, |json, order| write_order(views, json, order)))
+    Ok(open_orders::response(views, call.unit, open, |json, views, order| {
+        write_order(views, json, order)
+    }))
 }
 
 fn activity(

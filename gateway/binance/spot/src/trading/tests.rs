@@ -355,6 +355,9 @@ fn query(core: &ViewCore, method: &str, query: &str, is_socket: bool) -> Result<
         Handler::Query(run) => run(&core.views, call),
         Handler::History(recall) => match recall(&core.views, call)? {
             HistoryResponse::Complete(text) => Ok(text),
+            HistoryResponse::Sliced(mut work) => {
+                Ok(work(&core.views, std::time::Duration::MAX).unwrap())
+            }
             HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles => {
                 panic!("{method} asks for more than the views keep")
             }
