@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bus::Readers;
+use cli_support::text::shell_word;
 use parking_lot::Mutex;
 use store::{CursorKind, CursorsReader, Disk, Storage};
 use tracing::warn;
@@ -19,7 +20,7 @@ const NOTICE: Duration = Duration::from_secs(24 * 3_600);
 const USUAL_BACKLOG_BYTES: u64 = 128 << 20;
 
 pub(crate) struct BacklogWatch {
-    reporters: PathBuf,
+    data: PathBuf,
     cursors: CursorsReader,
     /// A log in memory is on another file system than the data folder.
     disks: [(PathBuf, FreeSpace); 2],
@@ -52,7 +53,7 @@ impl BacklogWatch {
         warning: Arc<Mutex<Option<String>>>,
     ) -> BacklogWatch {
         BacklogWatch {
-            reporters: data.join("reporters"),
+            data: std::path::absolute(data).unwrap_or_else(|_| data.to_owned()),
             cursors: readers.cursors.clone(),
             disks: [data, &readers.log].map(|folder| (folder.to_owned(), FreeSpace::default())),
             checked: Instant::now(),
@@ -78,7 +79,7 @@ impl BacklogWatch {
     }
 
     fn check(&mut self) -> Option<String> {
-        let reporters = store::reporters::reporters(&Disk, &self.reporters).ok()?;
+        let reporters = store::reporters::reporters(&Disk, &self.data.join("reporters")).ok()?;
         let slowest = reporters.iter().min_by_key(|reporter| reporter.events_position)?;
         let backlog =
             self.cursors.position(CursorKind::Published).saturating_sub(slowest.events_position);
@@ -93,12 +94,23 @@ impl BacklogWatch {
         let minutes = times_left.min()?.as_secs() / 60 + 1;
         Some(format!(
             "report: {} is behind, so the log is kept for it, and the disk is full within {} h {} min at this rate. Add \
-             space, or give that database up with `outcry run report --forget`",
+             space, or give that database up with `{}`",
             slowest.name(),
             minutes / 60,
-            minutes % 60
+            minutes % 60,
+            forget_command(&self.data, slowest.name())
         ))
     }
+}
+
+/// A command that works in any folder. `name` is the path of an SQLite file, or a URL without credentials.
+fn forget_command(data: &Path, name: &str) -> String {
+    let scheme = if Path::new(name).is_absolute() { "sqlite:" } else { "" };
+    let database = shell_word(&format!("{scheme}{name}"));
+    format!(
+        "outcry run report --forget --data {} --database {database}",
+        shell_word(&data.to_string_lossy())
+    )
 }
 
 #[cfg(test)]

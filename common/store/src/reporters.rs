@@ -157,6 +157,11 @@ pub fn reporters(storage: &dyn Storage, directory: &Path) -> Result<Vec<Reporter
     Ok(found)
 }
 
+/// Whether [`forget`] has removed this reporter. An error does not count as that.
+pub fn is_forgotten(storage: &dyn Storage, directory: &Path, name: &str) -> bool {
+    matches!(FactsFile::<ReporterPosition>::exists(storage, &folder(directory, name)), Ok(false))
+}
+
 /// Unregisters a reporter, so that retention no longer waits for it. Returns false if the name is unknown.
 pub fn forget(storage: &dyn Storage, directory: &Path, name: &str) -> Result<bool, Error> {
     let path = folder(directory, name).join(POSITION_NAME);

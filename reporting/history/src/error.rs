@@ -34,6 +34,12 @@ pub enum Error {
          still has"
     )]
     Gap { database: String, sequence: u64, first: u64 },
+    /// `run report --forget` was used while this process wrote the tables.
+    #[error(
+        "{database} was given up with --forget, so the log is no longer kept for it. The next start waits for it again, \
+         unless you set report.enabled = false or another report.url"
+    )]
+    Forgotten { database: String },
     /// Another process writes the tables, too.
     #[error("{database}: another process writes the same tables; end one of them")]
     Overtaken { database: String },

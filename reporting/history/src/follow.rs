@@ -36,6 +36,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const RETRY_MIN: Duration = Duration::from_millis(200);
 const RETRY_MAX: Duration = Duration::from_secs(30);
 
+const REGISTRATION_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
 /// The number of retries for a log that cannot be read.
 const LOG_FAILURES_MAX: u32 = 5;
 
@@ -107,6 +109,7 @@ pub fn follow(
         has_worked,
         logged: Vec::new(),
         log_failures: 0,
+        registration_checked: Instant::now(),
     };
     let mut wait = RETRY_MIN;
     loop {
@@ -126,6 +129,7 @@ pub fn follow(
         }
         let until = Instant::now() + wait;
         while host.directive() == Directive::Continue && Instant::now() < until {
+            follower.check_not_forgotten(target)?;
             thread::park_timeout(POLL_INTERVAL);
         }
         wait = RETRY_MAX.min(wait * 2);
@@ -144,9 +148,23 @@ struct LogFollower<'a> {
     logged: Vec<Discriminant<Error>>,
     /// Consecutive failures to read the log.
     log_failures: u32,
+    registration_checked: Instant,
 }
 
 impl LogFollower<'_> {
+    /// A report that was given up must end, because its reader slot holds the log too.
+    fn check_not_forgotten(&mut self, target: &Target) -> Result<(), Error> {
+        if self.registration_checked.elapsed() < REGISTRATION_CHECK_INTERVAL {
+            return Ok(());
+        }
+        self.registration_checked = Instant::now();
+        let Source { readers, reporters, .. } = self.source;
+        if store::reporters::is_forgotten(readers.storage.as_ref(), reporters, target.name()) {
+            return Err(Error::Forgotten { database: target.name().to_owned() });
+        }
+        Ok(())
+    }
+
     /// Whether to retry. A restarting exchange may truncate and rewrite the log under the reader.
     fn should_retry(&mut self, error: &Error) -> bool {
         let is_of_log = matches!(error, Error::Log(_)) && !self.source.is_over;
@@ -172,6 +190,7 @@ impl LogFollower<'_> {
             if directive == Directive::Stop {
                 return Ok(self.done(&state));
             }
+            self.check_not_forgotten(target)?;
             let is_last = directive == Directive::Finish || self.source.is_over;
             let limit = durable_limit.limit(is_last);
             let (buffer, reader) = (&mut state.buffer, &mut state.reader);
