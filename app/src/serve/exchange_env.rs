@@ -10,7 +10,7 @@ use config::{Config, Material, generated_secret};
 use node::seal::Sealer;
 use sdk::Credentials;
 
-use super::demo::write_private;
+use super::demo::{proxy_exceptions, write_private};
 use super::start::Startup;
 use crate::contact::{base_of, reachable};
 use crate::discovery::EXCHANGE_ENV;
@@ -67,6 +67,7 @@ pub(super) fn write(
         text += &format!("ADMIN_TOKEN={}\n", shell_word(token));
     }
     text.extend(more.iter().map(|(name, value)| format!("{name}={value}\n")));
+    text += &proxy_exceptions([address.to_string().as_str()]);
     let path = start.data().join(EXCHANGE_ENV);
     write_private(&store::Disk, &path, &text)?;
     Ok(path)

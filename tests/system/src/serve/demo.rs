@@ -69,7 +69,9 @@ fn prints_its_addresses(setting: &Setting, server: &Server) {
     assert_eq!(server.ws, format!("ws://127.0.0.1:{host}"));
     let path = setting.data().join("demo.env");
     let text = fs::read_to_string(&path).unwrap();
-    let names: Vec<&str> = text.lines().map(|line| line.split_once('=').unwrap().0).collect();
+    let mut names: Vec<&str> = text.lines().map(|line| line.split_once('=').unwrap().0).collect();
+    // These depend on the environment. The suite `drills` tests them.
+    names.retain(|name| !name.eq_ignore_ascii_case("no_proxy"));
     assert_eq!(names, NAMES);
     assert!(text.lines().all(|line| !line.ends_with('=')), "{text}");
     assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
