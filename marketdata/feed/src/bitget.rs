@@ -29,6 +29,8 @@ const SYMBOLS_PER_CONNECTION: usize = 24;
 const SUBSCRIPTIONS_PER_HOUR: u32 = 240;
 /// Levels per side of a `books` snapshot that has no `maxDepth`.
 const SNAPSHOT_LEVELS_MAX: usize = 400;
+/// The code of the error that announces a service upgrade, up to a minute before it resets the connection.
+const RESET_NOTICE: u64 = 30_033;
 /// The maximum number of items in one message.
 const ITEMS_MAX: usize = 10_000;
 /// Bitget closes a connection that has not sent this for two minutes.
@@ -179,8 +181,8 @@ impl Venue for Bitget {
     }
 
     fn is_temporary_error(&self, body: &[u8]) -> bool {
-        // Bitget's own releases cause these.
-        const CODES: [&str; 4] = ["40015", "40725", "40808", "45001"];
+        // Bitget's own releases and its maintenance cause these.
+        const CODES: [&str; 7] = ["40015", "40200", "40308", "40604", "40725", "40808", "45001"];
         let error = serde_json::from_slice::<serde_json::Value>(body);
         error.is_ok_and(|error| CODES.iter().any(|code| error["code"] == *code))
     }
@@ -365,6 +367,7 @@ impl<'a> Message<'a> {
         if !self.has_data {
             parsed.clear();
             parsed.items.extend(match self.event.as_deref() {
+                Some(b"error") if self.code == Some(RESET_NOTICE) => Some(Item::ServerShutdown),
                 Some(b"error") => Some(self.rejected()),
                 Some(_) => Some(Item::Ack),
                 None => None,

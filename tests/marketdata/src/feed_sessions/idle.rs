@@ -177,6 +177,14 @@ fn a_silent_subscription_is_renewed_where_there_is_no_snapshot_endpoint() {
 }
 
 #[test]
+fn bitgets_notice_of_a_reset_opens_the_next_connection() {
+    let mut harness = Harness::bitget();
+    harness.text(bitget("snapshot", 0, 10, 0, "1@99/1@101"));
+    harness.text(r#"{"event":"error","code":30033,"msg":"a service upgrade"}"#);
+    assert_eq!((harness.state(), renewals(&harness)), (FeedState::Synced, 1));
+}
+
+#[test]
 fn the_next_connection_is_there_before_the_old_one_goes() {
     for text in [
         r#"{"e":"serverShutdown","E":1770123456789}"#,
