@@ -11,6 +11,7 @@ use cli_support::Signals;
 use config::local::FeedSettings;
 use feed::session::SessionOptions;
 use feed::shell::record::RecordOptions;
+use feed_tools::check::Verdict;
 use feed_tools::export::RowOptions;
 use feed_tools::record::MIB;
 use feed_tools::replay::{Input, write_tables};
@@ -28,6 +29,8 @@ pub enum Feed {
     Watch(Watch),
     /// Record the raw messages of live venues, with their receive times
     Record(Record),
+    /// Follow live venues for a minute, and compare their books with fresh snapshots
+    Check(Check),
     /// Print each update of a running feed with its signals, from shared memory
     Read(Read),
     /// Replay recordings; write the signals of each update, or compare the books with expected results
@@ -146,6 +149,29 @@ pub fn record(args: Record, signals: &Signals, out: &mut dyn Write) -> Result<bo
     };
     let seconds = args.venues.seconds;
     feed_tools::record::record(args.venues.into_venues(), seconds, &args.out, sizes, signals, out)
+}
+
+const CHECK_SECONDS: u64 = 60;
+
+#[derive(Debug, Args)]
+#[command(mut_arg("seconds", |flag| flag.help("Follow the venues for this many seconds; default: 60")))]
+pub struct Check {
+    #[command(flatten)]
+    venues: VenueFlags,
+    /// Folder for the raw messages
+    #[arg(long, value_name = "DIR", default_value = "feed-check")]
+    out: PathBuf,
+}
+
+/// Returns the exit status.
+pub fn check(args: Check, signals: &Signals, out: &mut dyn Write) -> Result<u8> {
+    let seconds = args.venues.seconds.unwrap_or(CHECK_SECONDS);
+    let venues = args.venues.into_venues();
+    Ok(match feed_tools::check::check(&venues, seconds, &args.out, signals, out)? {
+        Verdict::Agrees => 0,
+        Verdict::Differs => 1,
+        Verdict::NotChecked => 3,
+    })
 }
 
 #[derive(Debug, Args)]

@@ -259,6 +259,7 @@ fn run(command: Command) -> Result<u8> {
         Command::Report(args) => report_query::report(&args, &signals()?)?,
         Command::Feed(Feed::Watch(args)) => feed::watch(args, &signals()?)?,
         Command::Feed(Feed::Read(args)) => feed::read(args, &signals()?)?,
+        Command::Feed(Feed::Check(args)) => status = feed::check(args, &signals()?, out)?,
         Command::Feed(Feed::Record(args)) => {
             status = status_of(feed::record(args, &signals()?, out)?)
         }

@@ -125,6 +125,11 @@ impl Sink for CollectingSink {
     }
 }
 
+/// Whether this reason for a resync says that the book itself was wrong: by its checksum, or because it was crossed.
+pub fn is_proof_of_wrong_book(reason: &str) -> bool {
+    reason.contains("checksum") || reason.starts_with("crossed book")
+}
+
 /// A diagnostic about one source, or about the whole connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Note<'a> {
