@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use binance_api::endpoint::Caller;
-use fix::{Message, Reject, RejectReason, msg_type, tag};
-use fix_sessions::{CompIds, Logon, Outgoing, Transmit};
+use fix::{Message, tag};
+use fix_sessions::{CompIds, Logon};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::OrderCore;
-use gateway_core::wire::outbox::Close;
 use protocol::ApiKey;
 use protocol::command::key_permission;
 use protocol::fix_session::CompId;
@@ -16,6 +15,7 @@ use tokio::time::Instant;
 
 use super::connections::StandardFix;
 use super::market_data::MarketDataSession;
+use super::rejected_logon::reject_logon;
 use super::shared::{Admitted, clocks};
 use super::trading::TradingSession;
 use crate::metrics::Counts;
@@ -50,22 +50,9 @@ pub(crate) fn log_on(
         Err(text) => text,
     };
     session_log::logon_failed(client, comp_ids.client.as_str(), &text);
-    // Engines count a Logout as the next message of their session, whatever its number. A client that continues a
-    // session would then skip a report.
-    let response =
-        match message.number(tag::MSG_SEQ_NUM).ok().flatten().and_then(|it| u32::try_from(it).ok())
-        {
-            Some(number @ 2..) => {
-                let reject = Reject { tag: None, reason: RejectReason::Other, text: text.into() };
-                Outgoing::reject(number, msg_type::LOGON, &reject)
-            }
-            _ => Outgoing::logout(&text),
-        };
-    let (response, now) = (Transmit::of(1, response), core.state.shared.system_time());
-    client.outbox.push_framed(true, None, |out| response.write(comp_ids.header(now), out));
-    client.outbox.close(Close::LoggedOut);
-    counts.sent.increment();
-    counts.rejects.increment();
+    let number =
+        message.number(tag::MSG_SEQ_NUM).ok().flatten().and_then(|it| u32::try_from(it).ok());
+    reject_logon(client, counts, comp_ids, number, &text, core.state.shared.system_time());
     None
 }
 

@@ -13,6 +13,7 @@ mod open_orders;
 mod orders;
 mod pending_order;
 mod recent_requests;
+mod rejected_logon;
 mod shared;
 mod trading;
 mod usual_orders;

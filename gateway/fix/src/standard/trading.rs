@@ -17,7 +17,7 @@ use gateway_core::wire::threads::Thread;
 use protocol::command::key_permission;
 use protocol::fix_session::{FixSessionAction, TimedFixLogon, UpdateFixSession};
 use protocol::rules::{RULES_FIX, RULES_TRADING_DAYS};
-use protocol::{Envelope, Event, Sequence, Stamp};
+use protocol::{Envelope, Event, RejectReason, Sequence, Stamp};
 use tokio::time::Instant;
 
 use super::connections::{Connections, StandardFix};
@@ -25,11 +25,14 @@ use super::log_budget::{FULL_DISK_COST, LogBudget};
 use super::orders::Context;
 use super::pending_order::Requester;
 use super::recent_requests::IdHashes;
+use super::rejected_logon::reject_logon;
 use super::shared::{Admitted, Shared, State, clocks};
 use super::{numbers, orders, usual_orders};
 use crate::session::{Deferred, Session};
 use crate::{Role, session_log};
 
+const EARLIER_LOGON: &str = "SendingTime (52) is earlier than that of this session's last Logon. Check your clock, \
+                             and log on again.";
 /// With this many commands in flight, a connection reads no further message.
 const IN_FLIGHT_MAX: usize = 1_024;
 /// How often a waiting message checks the requests of other connections.
@@ -315,6 +318,7 @@ fn send_update(
     let pending = PendingUpdate {
         requester: Arc::clone(requester),
         is_logon,
+        number: received,
         counted: PendingResponse::of(requester.shared.outbox()),
     };
     core.send(command, sender, Box::new(pending)).is_ok()
@@ -323,21 +327,36 @@ fn send_update(
 struct PendingUpdate {
     requester: Arc<Requester>,
     is_logon: bool,
+    /// That of the client's last message.
+    number: u32,
     counted: PendingResponse,
 }
 
 impl PendingRequest for PendingUpdate {
     fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, state: &OrderState) {
-        let is_rejected = executed.events.iter().any(|it| matches!(it, Event::CommandRefused(_)));
+        let rejection = executed.events.iter().find_map(|event| match event {
+            Event::CommandRefused(it) => Some(it.reason),
+            _ => None,
+        });
+        let now = state.shared.system_time();
         state.view_queue.push(
             executed.position,
             Box::new(move |_| {
-                let PendingUpdate { requester, is_logon, counted } = *self;
+                let PendingUpdate { requester, is_logon, number, counted } = *self;
                 let Requester { shared, connections } = &*requester;
                 shared.transmit(&connections.lock().store);
                 let mut state = shared.lock();
                 let connection = &mut state.connection;
-                if is_rejected || is_logon && connection.session().is_none() {
+                if let Some(reason) = rejection.filter(|_| is_logon && connection.is_logging_on()) {
+                    let text = match reason {
+                        RejectReason::NotLoggedOn => EARLIER_LOGON,
+                        _ => "The exchange has rejected this Logon.",
+                    };
+                    let Admitted { client, counts, comp_ids, .. } = &shared.admitted;
+                    reject_logon(client, counts, *comp_ids, Some(number), text, now);
+                    connection.end_reason = Some(text.to_owned());
+                }
+                if rejection.is_some() || is_logon && connection.session().is_none() {
                     connection.is_rejected |= is_logon && !connection.is_closed();
                     connection.close();
                     connection

@@ -92,6 +92,9 @@ fn a_logon_that_was_sent_before_that_of_the_live_connection_is_rejected() {
         earlier,
     );
     abandoned.write(&logon);
+    abandoned.expect(
+        "35=5|58=SendingTime (52) is earlier than that of this session's last Logon. Check your clock, and log on again.",
+    );
     abandoned.expect_end();
     live.send("1", "112=alive");
     live.expect("112=alive");
