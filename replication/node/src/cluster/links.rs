@@ -16,7 +16,7 @@ use super::clocks::Clocks;
 use super::config::ClusterConfig;
 use super::health::{IndexRange, NodeStatus};
 use super::health_exchange::HealthExchange;
-use super::received_snapshot;
+use super::received_snapshot::{self, is_disk_full};
 use super::snapshot_transfer::{LogGap, SnapshotReceiver, SnapshotSender};
 use super::status::{ClusterStatus, try_lock};
 use super::status_exchange::{RECOVER, StatusExchange};
@@ -26,6 +26,7 @@ use crate::options::NodeOptions;
 
 /// The poll interval while waiting for a first link.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+const FULL_DISK_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// An election takes two round trips, and the new leader's first frame a third.
 const ROUND_TRIPS_PER_ELECTION: u32 = 4;
@@ -125,7 +126,19 @@ impl Links {
                 continue;
             }
             let (storage, data) = (options.storage.as_ref(), &options.data);
-            if received_snapshot::save(storage, data, state, gap.first_index)? {
+            let mut saved = received_snapshot::save(storage, data, state, gap.first_index);
+            if let Some(error) = saved.as_ref().err().filter(|error| is_disk_full(error)) {
+                warn!("{error:#}; this node waits until you free some space");
+            }
+            while saved.as_ref().is_err_and(is_disk_full) {
+                let retry_at = Instant::now() + FULL_DISK_RETRY_INTERVAL;
+                while Instant::now() < retry_at {
+                    may_wait()?;
+                    self.poll_idle(POLL_INTERVAL)?;
+                }
+                saved = received_snapshot::save(storage, data, state, gap.first_index);
+            }
+            if saved? {
                 return Ok(());
             }
             receiver.discard();

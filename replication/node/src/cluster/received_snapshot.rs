@@ -10,6 +10,7 @@
 //! The file is written atomically, and is removed once the node has started from it. An interrupted start
 //! begins again with it.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -168,6 +169,12 @@ pub(crate) fn save(
     let written = Replacement::of(&path).write(storage, bytes);
     written.with_context(|| format!("cannot write {}", path.display()))?;
     Ok(true)
+}
+
+/// Whether [`save`] has failed for lack of space.
+pub(crate) fn is_disk_full(error: &anyhow::Error) -> bool {
+    let kind = error.downcast_ref().map(io::Error::kind);
+    matches!(kind, Some(io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded))
 }
 
 fn path_in(storage: &dyn Storage, data: &Path) -> Result<Option<PathBuf>> {
