@@ -7,6 +7,7 @@
 pub mod af_xdp;
 pub mod container;
 pub mod cores;
+pub mod cpu_quota;
 pub mod cpu_time;
 pub mod detach;
 pub mod faketime;

@@ -3,6 +3,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use platform::cpu_quota::CpuQuota;
 use platform::cpu_time;
 use store::{CursorKind, CursorsReader};
 
@@ -28,6 +29,7 @@ const STEPS_PER_CHECK: u32 = 32;
 pub(crate) struct Pacer {
     cursors: CursorsReader,
     cores: usize,
+    quota: Option<CpuQuota>,
     steps: u32,
     window_began: Load,
     share_percent: u32,
@@ -43,14 +45,18 @@ struct Load {
     commands: u64,
     /// The CPU time that no other thread has used.
     spare: Option<Duration>,
+    /// The quota in percent of a core, and the CPU time that other threads have used of it.
+    quota: Option<(u32, Duration)>,
 }
 
 impl Load {
-    fn now(cursors: &CursorsReader) -> Load {
+    fn now(cursors: &CursorsReader, quota: Option<&CpuQuota>) -> Load {
+        let own = cpu_time::of_this_thread();
         Load {
             time: Instant::now(),
             commands: cursors.load(CursorKind::Published).sequence,
-            spare: cpu_time::idle().map(|idle| idle + cpu_time::of_this_thread()),
+            spare: cpu_time::idle().map(|idle| idle + own),
+            quota: quota.map(|quota| (quota.percent, quota.used().saturating_sub(own))),
         }
     }
 
@@ -64,18 +70,25 @@ impl Load {
         let Some((now, before)) = self.spare.zip(earlier.spare) else {
             return if cores >= CORES_MIN { 100 } else { SHARE_PERCENT_MIN };
         };
-        let spare_percent =
-            (now.saturating_sub(before).as_micros() * 100 / elapsed.as_micros()) as u32;
+        let percent_of = |time: Duration| (time.as_micros() * 100 / elapsed.as_micros()) as u32;
+        let mut spare_percent = percent_of(now.saturating_sub(before));
+        // The host's idle cores are of no use to a container that has spent its quota.
+        if let Some(((quota_percent, now), (_, before))) = self.quota.zip(earlier.quota) {
+            let used_percent = percent_of(now.saturating_sub(before));
+            spare_percent = spare_percent.min(quota_percent.saturating_sub(used_percent));
+        }
         spare_percent.saturating_sub(RESERVE_PERCENT).clamp(SHARE_PERCENT_MIN, 100)
     }
 }
 
 impl Pacer {
     pub(crate) fn new(cursors: CursorsReader) -> Pacer {
+        let quota = CpuQuota::of_this_process();
         Pacer {
             cores: thread::available_parallelism().map_or(1, usize::from),
             steps: 0,
-            window_began: Load::now(&cursors),
+            window_began: Load::now(&cursors, quota.as_ref()),
+            quota,
             share_percent: 100,
             slice_began: Instant::now(),
             worked: cpu_time::of_this_thread(),
@@ -95,7 +108,7 @@ impl Pacer {
     fn end_slice(&mut self) {
         let before = std::mem::replace(&mut self.worked, cpu_time::of_this_thread());
         if self.window_began.time.elapsed() >= WINDOW {
-            let load = Load::now(&self.cursors);
+            let load = Load::now(&self.cursors, self.quota.as_ref());
             self.share_percent = load.share_percent(self.window_began, self.cores);
             self.window_began = load;
         }
@@ -159,8 +172,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_quota_limits_the_spare_time_of_an_idle_host() {
+        for (quota_percent, used_ms, share) in [(40, 280, 5), (200, 1_100, 30), (800, 1_100, 100)] {
+            let quota = |used_ms| Some((quota_percent, Duration::from_millis(used_ms)));
+            let (time, spare) = (Instant::now(), Some(Duration::ZERO));
+            let start = Load { time, commands: 0, spare, quota: quota(0) };
+            let (time, spare) = (time + Duration::from_secs(1), Some(Duration::from_secs(30)));
+            let load = Load { time, commands: 43_000, spare, quota: quota(used_ms) };
+            assert_eq!(load.share_percent(start, 32), share, "{quota_percent}");
+        }
+    }
+
+    #[test]
     fn under_heavy_trading_it_takes_only_spare_time_but_never_none() {
-        let start = Load { time: Instant::now(), commands: 0, spare: Some(Duration::ZERO) };
+        let start =
+            Load { time: Instant::now(), commands: 0, spare: Some(Duration::ZERO), quota: None };
         for (commands, spare_ms, cores, share) in [
             (43_000, Some(0), 2, 5),
             (43_000, Some(700), 2, 10),
@@ -171,7 +197,8 @@ mod tests {
             (43_000, None, 8, 100),
         ] {
             let time = start.time + Duration::from_secs(1);
-            let load = Load { time, commands, spare: spare_ms.map(Duration::from_millis) };
+            let load =
+                Load { time, commands, spare: spare_ms.map(Duration::from_millis), quota: None };
             assert_eq!(load.share_percent(start, cores), share, "{commands} {spare_ms:?} {cores}");
         }
     }
