@@ -1,4 +1,4 @@
-//! What went wrong in a run of `outcry load`.
+//! Counts of the rejected, unsent and unanswered requests in a run of `outcry load`.
 
 use load::LoadReport;
 

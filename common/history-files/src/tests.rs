@@ -175,7 +175,8 @@ fn one_write_copies_only_a_part_of_a_large_file_that_is_emptied() {
         model.files().iter().map(|file| fs::metadata(file).unwrap().len()).sum()
     };
     // A quarter of each file stays in use, and each write has 64 KiB of new rows.
-    let (mut growth_max, mut has_shrunk) = (0, false);
+    let mut growth_max = 0;
+    let mut has_shrunk = false;
     for _ in 0..500 {
         model.push(0, ROWS_PER_MIB * 3 / 64);
         model.push(1, ROWS_PER_MIB / 64);

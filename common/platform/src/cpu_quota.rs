@@ -59,7 +59,8 @@ fn percent_of(group: &Path) -> Option<u32> {
         || Some(read(group, "cpu.cfs_quota_us")? + &read(group, "cpu.cfs_period_us")?);
     let text = read(group, "cpu.max").or_else(of_version_1)?;
     let mut numbers = text.split_whitespace().map(|word| word.parse::<u64>().ok());
-    let (quota, period) = (numbers.next()??, numbers.next()??);
+    let quota = numbers.next()??;
+    let period = numbers.next()??;
     u32::try_from(quota.checked_mul(100)?.checked_div(period)?).ok()
 }
 

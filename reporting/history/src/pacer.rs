@@ -175,9 +175,11 @@ mod tests {
     fn a_quota_limits_the_spare_time_of_an_idle_host() {
         for (quota_percent, used_ms, share) in [(40, 280, 5), (200, 1_100, 30), (800, 1_100, 100)] {
             let quota = |used_ms| Some((quota_percent, Duration::from_millis(used_ms)));
-            let (time, spare) = (Instant::now(), Some(Duration::ZERO));
+            let time = Instant::now();
+            let spare = Some(Duration::ZERO);
             let start = Load { time, commands: 0, spare, quota: quota(0) };
-            let (time, spare) = (time + Duration::from_secs(1), Some(Duration::from_secs(30)));
+            let time = time + Duration::from_secs(1);
+            let spare = Some(Duration::from_secs(30));
             let load = Load { time, commands: 43_000, spare, quota: quota(used_ms) };
             assert_eq!(load.share_percent(start, 32), share, "{quota_percent}");
         }

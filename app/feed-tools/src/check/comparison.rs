@@ -154,7 +154,8 @@ impl Comparison {
 fn compare(followed: &KeptBook, fresh: &KeptBook) -> Result<usize, String> {
     let mut compared = 0;
     for (side, name) in [(Side::Buy, "bid"), (Side::Sell, "ask")] {
-        let (ours, theirs) = (followed.known_levels(side), fresh.known_levels(side));
+        let ours = followed.known_levels(side);
+        let theirs = fresh.known_levels(side);
         for rank in 0..ours.len().max(theirs.len()) {
             let (Some(our), Some(their)) =
                 (followed.level_at(&ours, rank, side), fresh.level_at(&theirs, rank, side))

@@ -24,8 +24,10 @@ pub fn response(
         let text = Json::objects(unit, orders, |json, order| write(json, views, order));
         return HistoryResponse::Complete(text);
     }
-    let (orders, all) = (views.accounts.frozen_orders(), ids.len());
-    let (mut rest, mut json) = (ids.into_iter(), Json::resume("[".to_owned(), unit));
+    let orders = views.accounts.frozen_orders();
+    let all = ids.len();
+    let mut rest = ids.into_iter();
+    let mut json = Json::resume("[".to_owned(), unit);
     HistoryResponse::Sliced(Box::new(move |views, time_slice| {
         let began = Instant::now();
         while let Some(id) = rest.next() {

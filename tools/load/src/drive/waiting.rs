@@ -1,4 +1,4 @@
-//! How the load generator waits for its sockets and for the next order.
+//! The load generator's wait for socket input, or for the time of the next order.
 
 use std::time::Duration;
 
