@@ -40,7 +40,7 @@ pub(crate) enum PriceStage {
 }
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 19;
+pub const RULES_VERSION: u32 = 20;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -433,6 +433,13 @@ impl Engine {
             Command::EndTradingDay(end) => self.end_trading_day(end, out),
             Command::SetPhase(set) => self.set_phase(set, out),
             Command::LiftHalt(lift) => self.lift_halt(lift, out),
+            Command::SetLastClose(_) | Command::ModifyOrderWithDetails(_)
+                if self.rules < rules::RULES_STOCK_OPERATIONS =>
+            {
+                Err(RejectReason::UnknownRules)
+            }
+            Command::SetLastClose(set) => self.set_last_close(set, out),
+            Command::ModifyOrderWithDetails(modify) => self.modify_order_with_details(modify, out),
             Command::NewOrderWithDetails(_) | Command::CancelReplaceWithDetails(_)
                 if self.rules < rules::RULES_TRADING_DAYS =>
             {

@@ -13,7 +13,8 @@ use node::seal::{Sealer, random_bytes};
 use node::venue::{self, VenueState};
 use node::{NodeHandle, RunningNode};
 use protocol::rules::{
-    RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS, RULES_STOCK_EXCHANGE, RULES_TRADING_DAYS,
+    RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS, RULES_STOCK_EXCHANGE, RULES_STOCK_OPERATIONS,
+    RULES_TRADING_DAYS,
 };
 use protocol::{Command, Stamp};
 use tracing::{error, info, warn};
@@ -127,6 +128,11 @@ pub(super) fn applicable(
         !has_days || rules >= RULES_TRADING_DAYS,
         "`trading_days` needs outcry 0.9 on every node: upgrade them before you change the configuration"
     );
+    ensure!(
+        rules >= RULES_STOCK_OPERATIONS || !missing.iter().any(needs_stock_operations),
+        "`holiday_rules` and `generated.intraday` need outcry 0.10 on every node: upgrade them before you change \
+         the configuration"
+    );
     if rules < RULES_STOCK_EXCHANGE {
         missing = missing.into_iter().map(for_older_rules).collect::<Result<_>>()?;
     }
@@ -146,6 +152,15 @@ pub(super) fn applicable(
         });
     }
     Ok(missing)
+}
+
+fn needs_stock_operations(command: &Command) -> bool {
+    match command {
+        Command::SetTradingDays(set) => set.plain.calendar.has_nyse_holidays(),
+        Command::SetTradingCalendar(set) => set.calendar.has_nyse_holidays(),
+        Command::SetPriceModel(set) => set.model.has_session(),
+        _ => false,
+    }
 }
 
 /// Leaving out such a command would open a market at the wrong time, or charge the wrong asset.

@@ -4,7 +4,11 @@
 //! A calendar carries the offsets of its zone. So no reader of a log needs a time zone database, and a newer
 //! database cannot change a replay.
 
+use core::ops::Range;
+
+use crate::date::weekday;
 use crate::envelope::Envelope;
+use crate::holidays::{EARLY_CLOSE_S, is_nyse_early_close, is_nyse_holiday};
 use crate::ids::{InstrumentId, SECOND_NS, Stamp};
 use crate::instrument::Symbol;
 use crate::text::Text;
@@ -15,8 +19,9 @@ pub const CLOSURES_MAX: usize = 192;
 
 const DAY_S: u64 = 86_400;
 const WEEK_DAYS: u64 = 7;
-/// 1970-01-01 was a Thursday, and bit 0 of a set of weekdays is Monday.
-const FIRST_WEEKDAY: u64 = 3;
+/// In the last entry of the closures, this turns on the holiday rules. Older rules reject it, and the layout of the
+/// calendar stays as it was released.
+const NYSE_HOLIDAYS: Closure = Closure { day: 0, second: 1 };
 const EVERY_DAY: u8 = 0b111_1111;
 const OFFSET_MINUTES_MAX: u16 = 18 * 60;
 /// Longer than any change of an offset, so a repeated hour is over before the next change.
@@ -175,6 +180,42 @@ impl TradingCalendar {
         &self.closures[..self.closures.partition_point(|closure| closure.day != 0)]
     }
 
+    /// Whether it also has the holidays and early closes of the New York Stock Exchange.
+    pub fn has_nyse_holidays(&self) -> bool {
+        self.closures[CLOSURES_MAX - 1] == NYSE_HOLIDAYS
+    }
+
+    /// This takes the room of one closure.
+    pub fn with_nyse_holidays(mut self) -> TradingCalendar {
+        assert!(self.used_closures().len() < CLOSURES_MAX, "the closures leave no room");
+        self.closures[CLOSURES_MAX - 1] = NYSE_HOLIDAYS;
+        self
+    }
+
+    /// The second at which a local date closes early; 0 for a holiday. A listed closure overrides the holiday rules.
+    pub fn closure_on(&self, day: u64) -> Option<u32> {
+        let listed = self.used_closures();
+        if let Ok(index) = listed.binary_search_by_key(&day, |closure| closure.day.into()) {
+            return Some(listed[index].second);
+        }
+        if !self.has_nyse_holidays() {
+            return None;
+        }
+        if is_nyse_holiday(day) {
+            return Some(0);
+        }
+        if !is_nyse_early_close(day) {
+            return None;
+        }
+        let closes = self.entries_on(day).filter(|entry| entry.status == InstrumentStatus::Closed);
+        closes.map(|entry| entry.second.saturating_sub(EARLY_CLOSE_S)).max()
+    }
+
+    /// Whether the market opens and closes, as that of a stock does.
+    pub fn has_sessions(&self) -> bool {
+        self.has_status(InstrumentStatus::Trading) && self.has_status(InstrumentStatus::Closed)
+    }
+
     /// Whether one of its entries sets this status.
     pub fn has_status(&self, status: InstrumentStatus) -> bool {
         self.used_entries().iter().any(|entry| entry.status == status)
@@ -209,7 +250,8 @@ impl TradingCalendar {
     }
 
     fn has_valid_closures(&self) -> bool {
-        let (used, unused) = self.closures.split_at(self.used_closures().len());
+        let listed = &self.closures[..CLOSURES_MAX - usize::from(self.has_nyse_holidays())];
+        let (used, unused) = listed.split_at(listed.partition_point(|closure| closure.day != 0));
         used.is_sorted_by(|closure, next| closure.day < next.day)
             && used.iter().all(|closure| closure.day != 0 && u64::from(closure.second) < DAY_S)
             && unused.iter().all(|closure| *closure == Closure::default())
@@ -238,8 +280,8 @@ impl TradingCalendar {
         is_wanted: impl Fn(InstrumentStatus) -> bool,
     ) -> Option<ScheduledChange> {
         let mut after = self.local_time(now);
-        // Each closure can delay a weekly entry by one week.
-        let days = (self.used_closures().len() as u64 + 1) * WEEK_DAYS;
+        // Each closure can delay a weekly entry by one week. The holiday rules never affect four weeks in a row.
+        let days = (self.used_closures().len() as u64 + 5) * WEEK_DAYS;
         let today = after / DAY_S;
         for day in today..=today + days {
             while let Some(time) =
@@ -255,6 +297,27 @@ impl TradingCalendar {
             }
         }
         None
+    }
+
+    /// The parts of this time with continuous trading.
+    pub fn sessions(&self, mut from: Stamp, until: Stamp) -> impl Iterator<Item = Range<Stamp>> {
+        core::iter::from_fn(move || {
+            let start = self.first_moment(from, true).filter(|start| *start < until)?;
+            from = self.first_moment(start, false).map_or(until, |end| end.min(until));
+            Some(start..from)
+        })
+    }
+
+    pub fn is_trading_at(&self, moment: Stamp) -> bool {
+        self.status_at(moment) == Some(InstrumentStatus::Trading)
+    }
+
+    fn first_moment(&self, from: Stamp, is_trading: bool) -> Option<Stamp> {
+        if self.is_trading_at(from) == is_trading {
+            return Some(from);
+        }
+        let is_wanted = |status| (status == InstrumentStatus::Trading) == is_trading;
+        Some(self.next_change(from, is_wanted)?.at)
     }
 
     /// Whether the weekly entries change to CLOSED from another status, which trading days need.
@@ -278,8 +341,7 @@ impl TradingCalendar {
 
     /// Returns `None` if this is no trading date.
     pub fn trading_day(&self, date: u32) -> Option<ScheduledDay> {
-        let is_holiday = |closure: &Closure| u32::from(closure.day) == date && closure.second == 0;
-        if self.used_closures().iter().any(is_holiday) {
+        if self.closure_on(date.into()) == Some(0) {
             return None;
         }
         let ends = self.beginnings_of(InstrumentStatus::Closed, date).max()?;
@@ -356,12 +418,9 @@ impl TradingCalendar {
             time: day * DAY_S + u64::from(second),
             status,
         };
-        let closures = self.used_closures();
-        let found = closures.binary_search_by_key(&day, |closure| closure.day.into());
         let mut regular_until = u32::MAX;
         let mut closing = [None, None];
-        if let Ok(index) = found {
-            let close = closures[index].second;
+        if let Some(close) = self.closure_on(day) {
             regular_until = close.saturating_sub(self.closing_auction_s(day));
             // Without an auction both fall on one second, and the close wins.
             closing = [
@@ -376,8 +435,7 @@ impl TradingCalendar {
 
     /// The weekly entries that apply to a local date, whatever its closure.
     pub fn entries_on(&self, day: u64) -> impl Iterator<Item = &CalendarEntry> + '_ {
-        let weekday = (day + FIRST_WEEKDAY) % WEEK_DAYS;
-        self.used_entries().iter().filter(move |entry| entry.weekdays >> weekday & 1 == 1)
+        self.used_entries().iter().filter(move |entry| entry.weekdays >> weekday(day) & 1 == 1)
     }
 
     /// The time from a day's last closing auction to the close after it; 0 if one of them is missing.
@@ -499,6 +557,20 @@ mod tests {
             (utc(friday, 18, 0), Closed),
         ];
         assert_eq!(changes(&calendar, holiday, 4), expected);
+    }
+
+    #[test]
+    fn the_holiday_rules_act_like_listed_closures_which_override_them() {
+        let mut listed = stock_hours();
+        listed.closures[0] = Closure { day: day(11, 25) as u16, second: 0 };
+        listed.closures[1] = Closure { day: day(11, 26) as u16, second: clock(13, 0) };
+        let mut by_rule = stock_hours().with_nyse_holidays();
+        assert!(by_rule.is_valid());
+        assert_eq!(changes(&by_rule, day(11, 22), 9), changes(&listed, day(11, 22), 9));
+        assert_eq!(by_rule.trading_day(day(11, 25) as u32), None);
+        by_rule.closures[0] = Closure { day: day(11, 25) as u16, second: clock(12, 0) };
+        let ends = by_rule.trading_day(day(11, 25) as u32).unwrap().ends;
+        assert_eq!(ends, utc(day(11, 25), 17, 0));
     }
 
     #[test]

@@ -14,7 +14,7 @@ use crate::price_model::SetPriceModel;
 pub use crate::request::{AccountName, ClientOrderId, CustomerAccount, OrderDetails, OrderRequest};
 use crate::synthetic::{PlayTrades, SkipTradeIds};
 use crate::text::{Bytes, Text};
-use crate::trading_day::{EndTradingDay, LiftHalt, SetPhase, SetTradingDays};
+use crate::trading_day::{EndTradingDay, LiftHalt, SetLastClose, SetPhase, SetTradingDays};
 use crate::words::*;
 
 pub type ApiKey = Text<64>;
@@ -415,6 +415,16 @@ record! { 0x012b, length 136,
     }
 }
 
+record! { 0x012e, length 199,
+    /// Also replaces the order's stop price, time in force and details. They do not affect its priority.
+    pub struct ModifyOrderWithDetails {
+        pub plain: ModifyOrder,
+        pub stop_price: Price,
+        pub time_in_force: TimeInForce,
+        pub details: OrderDetails,
+    }
+}
+
 record! { 0x0127, length 131,
     pub struct NewOrderWithTerms {
         pub envelope: Envelope,
@@ -677,6 +687,8 @@ record_sum! {
         CancelReplaceWithDetails in boxed,
         TimedFixLogon in boxed,
         CancelProtectedOrders,
+        SetLastClose,
+        ModifyOrderWithDetails in boxed,
     }
 }
 
@@ -721,9 +733,10 @@ envelope_accessors! {
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
     DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition
     Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt
-    CancelProtectedOrders;
+    CancelProtectedOrders SetLastClose;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
     SetTradingDays NewOrderWithDetails CancelReplaceWithDetails TimedFixLogon
+    ModifyOrderWithDetails
 }
 
 impl Command {

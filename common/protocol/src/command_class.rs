@@ -33,6 +33,7 @@ impl Command {
             | Command::CancelReplace(_)
             | Command::ReplaceOrder(_)
             | Command::ModifyOrder(_)
+            | Command::ModifyOrderWithDetails(_)
             | Command::NewContractOrder(_)
             | Command::ModifyContractOrder(_)
             | Command::NewAlgoOrder(_)
@@ -79,6 +80,7 @@ impl Command {
             | Command::EndTradingDay(_)
             | Command::SetPhase(_)
             | Command::LiftHalt(_)
+            | Command::SetLastClose(_)
             | Command::SetIdempotencyWindow(_)
             | Command::SetMirror(_)
             | Command::UpdateMirror(_)
@@ -143,6 +145,7 @@ impl Command {
             Command::CancelOrderList(command) => command.account,
             Command::AmendOrder(command) => command.account,
             Command::ModifyOrder(command) => command.account,
+            Command::ModifyOrderWithDetails(command) => command.plain.account,
             Command::NewContractOrder(command) => command.request.account,
             Command::NewAlgoOrder(command) => command.request.account,
             Command::ModifyContractOrder(command) => command.account,
@@ -184,6 +187,7 @@ impl Command {
             | Command::EndTradingDay(_)
             | Command::SetPhase(_)
             | Command::LiftHalt(_)
+            | Command::SetLastClose(_)
             | Command::MassCancel(_)
             | Command::CancelProtectedOrders(_)
             | Command::SetIdempotencyWindow(_)

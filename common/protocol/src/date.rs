@@ -34,6 +34,11 @@ pub fn days((year, month, day): (u64, u64, u64)) -> Option<u64> {
     (date(days).2 == day).then_some(days)
 }
 
+/// The weekday of a day counted from 1970, which began on a Thursday. Monday is 0.
+pub const fn weekday(day: u64) -> u64 {
+    (day + 3) % 7
+}
+
 /// The month, counted from January of year 0, of a day counted from 1970.
 #[inline]
 pub fn month_of_day(day: i64) -> u64 {

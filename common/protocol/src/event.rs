@@ -17,7 +17,7 @@ use crate::record::Record;
 use crate::reject::RejectReason;
 use crate::synthetic::{SourceTrade, SourceTraded, SyntheticBookSet, TradeIdsSkipped};
 use crate::text::Bytes;
-use crate::trading_day::{EndTradingDay, SetPhase, TradingDayEnded, TradingDaySet};
+use crate::trading_day::{EndTradingDay, SetLastClose, SetPhase, TradingDayEnded, TradingDaySet};
 use crate::words::*;
 
 record! { 0x0201, length 40,
@@ -39,7 +39,11 @@ impl CommandBegan {
     pub const fn may_change_phases(&self) -> bool {
         matches!(
             self.kind,
-            Tick::KIND | SetInstrumentStatus::KIND | SetPhase::KIND | EndTradingDay::KIND
+            Tick::KIND
+                | SetInstrumentStatus::KIND
+                | SetPhase::KIND
+                | EndTradingDay::KIND
+                | SetLastClose::KIND
         )
     }
 }
@@ -386,7 +390,7 @@ record! { 0x0238, length 4,
 
 record! { 0x0239, length 48,
     /// The order has a new price and open quantity and has lost its priority; its executed quantity is
-    /// unchanged. It now trades or rests.
+    /// unchanged. It now trades or rests, or goes on waiting for its trigger or the close.
     pub struct OrderReplaced {
         pub order: OrderId,
         pub account: AccountId,
@@ -596,6 +600,18 @@ record! { 0x026c, length 62,
     }
 }
 
+record! { 0x026d, length 79,
+    /// The order has a new stop price, time in force or details. Its `OrderAmended` or `OrderReplaced` follows.
+    pub struct OrderDetailsChanged {
+        pub order: OrderId,
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub stop_price: Price,
+        pub time_in_force: TimeInForce,
+        pub details: OrderDetails,
+    }
+}
+
 record_sum! {
     /// One event. Rare, large kinds are boxed.
     pub enum Event: EventRecord, schemas EVENT_SCHEMA {
@@ -686,6 +702,7 @@ record_sum! {
         TradingDaySet,
         TradingDayEnded,
         OrderDetailsSet,
+        OrderDetailsChanged,
     }
 }
 

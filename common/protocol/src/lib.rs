@@ -22,6 +22,7 @@ pub mod fix_session;
 pub mod futures;
 pub mod hash;
 pub mod hex;
+pub mod holidays;
 pub mod ids;
 pub mod instrument;
 pub mod layout;

@@ -111,7 +111,8 @@ impl Event {
             | Event::CommissionAssetSet(_)
             | Event::TradingDaySet(_)
             | Event::TradingDayEnded(_)
-            | Event::OrderDetailsSet(_) => None,
+            | Event::OrderDetailsSet(_)
+            | Event::OrderDetailsChanged(_) => None,
         }
     }
 }

@@ -10,7 +10,8 @@ part! {
     /// Together with an instrument's assets, it determines the price and the volume of every second.
     #[derive(Default)]
     pub struct PriceModel {
-        /// The low 32 bits are the user's seed, and the high ones [the series](PriceModel::series) and [`PriceModel::STOCK`].
+        /// The low 32 bits are the user's seed, and the next 16 [the series](PriceModel::series). The others are
+        /// [`PriceModel::SESSION`] and [`PriceModel::STOCK`].
         pub seed: u64,
         /// Second 0 of the random paths. Instruments with the same seed and origin move together.
         pub origin: Stamp,
@@ -38,6 +39,13 @@ impl PriceModel {
     /// This bit of the seed makes the base asset a stock.
     pub const STOCK: u64 = 1 << 63;
 
+    /// These bits of the seed hold the hours in which a stock moves most. They are 0 if it moves alike at all times.
+    pub const SESSION: u64 = 0x7fff << 48;
+
+    pub const fn has_session(&self) -> bool {
+        self.seed & PriceModel::SESSION != 0
+    }
+
     pub const fn is_stock(&self) -> bool {
         self.seed & PriceModel::STOCK != 0
     }
@@ -49,12 +57,12 @@ impl PriceModel {
     /// Selects one of many independent sets of paths for the user's seed. Models from before rules version 16 have
     /// series 0, whose prices rise on average.
     pub const fn series(&self) -> u32 {
-        ((self.seed & !PriceModel::STOCK) >> 32) as u32
+        (self.seed >> 32) as u16 as u32
     }
 
     pub const fn in_series(self, series: u32) -> PriceModel {
-        let kept = self.seed & (PriceModel::STOCK | u32::MAX as u64);
-        PriceModel { seed: (series as u64) << 32 | kept, ..self }
+        let kept = self.seed & (PriceModel::STOCK | PriceModel::SESSION | u32::MAX as u64);
+        PriceModel { seed: (series as u16 as u64) << 32 | kept, ..self }
     }
 
     /// Whether the price was set at most this long before or after `now`.

@@ -63,6 +63,10 @@ pub const RULES_STOCK_EXCHANGE: u32 = 18;
 /// (docs/internals/rules-trading-days.md).
 pub const RULES_TRADING_DAYS: u32 = 19;
 
+/// From this version on, a recorded stock has auctions, a calendar can have holiday rules, and a client can change an
+/// order's stop price and time in force (docs/internals/rules-stocks.md).
+pub const RULES_STOCK_OPERATIONS: u32 = 20;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

@@ -112,6 +112,15 @@ record! { 0x014b, length 63,
     }
 }
 
+record! { 0x014f, length 71,
+    /// Replaces the previous day's close, as after a split. The daily price limit follows.
+    pub struct SetLastClose {
+        pub envelope: Envelope,
+        pub symbol: Symbol,
+        pub price: Price,
+    }
+}
+
 record! { 0x026a, length 93,
     pub struct TradingDaySet {
         pub instrument: InstrumentId,

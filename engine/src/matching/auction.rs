@@ -48,28 +48,46 @@ impl Clearing {
     }
 }
 
-/// The result of an auction in which a synthetic book takes part.
+/// The result of an auction in which the source of a mirror takes part.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AuctionResult {
     pub(crate) clearing: Option<Clearing>,
-    /// The quantities that the bids and the asks of that book execute.
+    /// The quantities that the bids and the asks of the source execute.
     pub(crate) from_book: [Amount; 2],
 }
 
-/// The levels of a synthetic book that take part in an auction, from best to worst.
-pub(crate) fn auction_levels(
-    book: &SyntheticBook,
-    side: Side,
-) -> impl Iterator<Item = (Price, Quantity)> + use<> {
-    book.levels(side).filter(|(price, quantity)| !notional(*price, *quantity).is_zero())
+/// The bids and asks with which the source of a mirror takes part in an auction.
+#[derive(Debug, Default)]
+pub(crate) struct SourceLevels([Vec<(Price, Quantity)>; 2]);
+
+impl SourceLevels {
+    pub(crate) fn of_book(book: &SyntheticBook) -> SourceLevels {
+        let mut levels = SourceLevels::default();
+        for &side in Side::ALL {
+            book.levels(side).for_each(|(price, quantity)| levels.push(side, price, quantity));
+        }
+        levels
+    }
+
+    /// Adds a level behind the others, unless it is worth nothing.
+    pub(crate) fn push(&mut self, side: Side, price: Price, quantity: Quantity) {
+        if !notional(price, quantity).is_zero() {
+            self.0[side as usize].push((price, quantity));
+        }
+    }
+
+    /// From best to worst.
+    pub(crate) fn of_side(&self, side: Side) -> impl Iterator<Item = (Price, Quantity)> {
+        self.0[side as usize].iter().copied()
+    }
 }
 
 impl Interest {
-    /// Clears the orders together with a synthetic book, which may be empty.
-    pub(crate) fn result_with(&self, book: &SyntheticBook) -> AuctionResult {
+    /// Clears the orders together with the levels of a source, which may have none.
+    pub(crate) fn result_with(&self, source: &SourceLevels) -> AuctionResult {
         let mut all = self.clone();
         for (side, levels) in [(Side::Buy, &mut all.bids), (Side::Sell, &mut all.asks)] {
-            for (price, quantity) in auction_levels(book, side) {
+            for (price, quantity) in source.of_side(side) {
                 // `candidates` accepts several entries with one price.
                 let behind = levels.partition_point(|(limit, _)| crosses(side, *limit, price));
                 levels.insert(behind, (price, quantity.into()));
@@ -77,15 +95,15 @@ impl Interest {
         }
         let clearing = all.clearing();
         let from_book = [Side::Buy, Side::Sell].map(|side| {
-            clearing.map_or(Amount::ZERO, |clearing| self.executed_by_book(book, side, clearing))
+            clearing.map_or(Amount::ZERO, |clearing| self.executed_by(source, side, clearing))
         });
         AuctionResult { clearing, from_book }
     }
 
-    /// A synthetic level executes after all orders whose limit is at least as good as its price.
-    fn executed_by_book(&self, book: &SyntheticBook, side: Side, clearing: Clearing) -> Amount {
+    /// A level of the source executes after all orders whose limit is at least as good as its price.
+    fn executed_by(&self, source: &SourceLevels, side: Side, clearing: Clearing) -> Amount {
         let mut executed = Amount::ZERO;
-        for (price, quantity) in auction_levels(book, side) {
+        for (price, quantity) in source.of_side(side) {
             let left = clearing.quantity() - self.quantity_at(side, price) - executed;
             executed += left.clamp(Amount::ZERO, quantity.into());
         }
@@ -93,7 +111,7 @@ impl Interest {
     }
 
     /// The quantity of one side's orders that would trade at this price.
-    fn quantity_at(&self, side: Side, price: Price) -> Amount {
+    pub(crate) fn quantity_at(&self, side: Side, price: Price) -> Amount {
         let sum = |limits: &[(Price, Amount)]| -> Amount {
             let reached = limits.iter().filter(|(limit, _)| crosses(side, *limit, price));
             reached.map(|(_, quantity)| *quantity).sum()

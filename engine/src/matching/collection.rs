@@ -18,7 +18,8 @@ pub(crate) struct Collection {
     pub(crate) indication: IndicativeChanged,
     pub(crate) bids: BTreeMap<Price, PublishedLevel>,
     pub(crate) asks: BTreeMap<Price, PublishedLevel>,
-    /// The end of a volatility auction; 0 for an auction that a change of status ends.
+    /// The end of a volatility auction; 0 for an auction that a change of status ends. `NEVER` while a recorded stock
+    /// waits for the first trade of its session.
     pub(crate) until: Stamp,
     /// Something changed since the indicative result and the levels were last published.
     pub(crate) is_stale: bool,

@@ -263,7 +263,10 @@ impl Engine {
                 && let Some(due) = calendar.status_due(before, now)
                 && due != market.rules.status
             {
-                self.change_phase(instrument, due, out);
+                let status = self.defer_opening(instrument, due);
+                if status != self.venue.market_mut(instrument).rules.status {
+                    self.change_phase(instrument, status, out);
+                }
             }
             let market = self.venue.market_mut(instrument);
             let is_over = market.rules.status == InstrumentStatus::VolatilityAuction
@@ -285,11 +288,10 @@ impl Engine {
         if !is_stale && synthetic.is_none() {
             return;
         }
+        let (interest, source) = self.auction_interest(instrument);
         let orders = &self.orders;
         let market = self.venue.market_mut(instrument);
-        let interest = market.interest(orders);
-        let AuctionResult { clearing, from_book } =
-            interest.result_with(&synthetic.unwrap_or_default());
+        let AuctionResult { clearing, from_book } = interest.result_with(&source);
         let indication = indication_of(market, market.with_paired_volume(clearing));
         let executed = clearing.map_or(Amount::ZERO, |clearing| clearing.quantity());
         let [bought, sold] = from_book.map(|from_book| executed - from_book);
@@ -318,14 +320,16 @@ impl Engine {
     /// Executes the collected orders at one price, and returns it; 0 if nothing trades.
     pub(crate) fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) -> Price {
         let synthetic = self.synthetic_book_in_auction(instrument);
-        let interest = self.venue.market_mut(instrument).interest(&self.orders);
-        let mut clearing = interest.result_with(&synthetic.unwrap_or_default()).clearing;
+        let (interest, source) = self.auction_interest(instrument);
+        let AuctionResult { mut clearing, from_book } = interest.result_with(&source);
         let mut makers = Vec::new();
-        if let Some((book, Clearing { price, .. })) = synthetic.zip(clearing)
-            && !self.place_synthetic_levels(instrument, &book, price, &mut makers, out)
+        if let Some(Clearing { price, .. }) = clearing
+            && !self.place_synthetic_levels(instrument, &source, price, &mut makers, out)
         {
             // The mirror lacks the funds for some levels, so they take no part.
             clearing = self.venue.market_mut(instrument).interest(&self.orders).clearing();
+        } else {
+            self.use_recorded_volume(instrument, from_book.into_iter().sum());
         }
         let market = self.venue.market_mut(instrument);
         let all = market.with_paired_volume(clearing);

@@ -25,6 +25,8 @@ struct PointPlayer<'a> {
     pending: (SourceTraded, usize),
     /// More trades of the same time follow. No order can come between them, so triggered orders wait.
     is_in_sweep: bool,
+    /// What the opening auction has used of the volume that the next points state.
+    volume_used: u64,
 }
 
 impl Engine {
@@ -45,6 +47,9 @@ impl Engine {
                 |next: &&SourcePoint| next.stamp == point.stamp && !next.is_continuous;
             player.is_in_sweep =
                 !point.is_continuous && points.peek().map_or(!play.is_last, is_same_time);
+            if point.is_trade && player.mirror.market().awaits_first_trade() {
+                player.volume_used = player.mirror.open_session(point, points.peek().copied());
+            }
             if player.mirror.market().is_generated_stock() {
                 player.play_stock(point);
             } else {
@@ -126,7 +131,7 @@ impl<'a> PointPlayer<'a> {
             first_aggregate: AggregateTradeId::NONE,
             trades: [SourceTrade::NONE; TRADES_PER_EVENT],
         };
-        PointPlayer { mirror, pending: (none, 0), is_in_sweep: false }
+        PointPlayer { mirror, pending: (none, 0), is_in_sweep: false, volume_used: 0 }
     }
 
     fn play_stock(&mut self, point: &SourcePoint) {
@@ -152,7 +157,9 @@ impl<'a> PointPlayer<'a> {
 
     fn play(&mut self, point: &SourcePoint) {
         if self.mirror.engine.rules >= RULES_RECORDED_VOLUME && point.sets_volume() {
-            self.mirror.mirror_mut().fillable = Some(point.quantity);
+            let used = self.volume_used.min(point.quantity.0);
+            self.volume_used -= used;
+            self.mirror.mirror_mut().fillable = Some(Quantity(point.quantity.0 - used));
         }
         let path = self.mirror.engine.take_mark_path(self.mirror.instrument, point.price);
         let path = path.as_ref();

@@ -7,6 +7,7 @@ use super::commands::MirrorUpdater;
 use super::mirrored::{SourceKey, SyntheticState};
 use crate::engine::Engine;
 use crate::event_buffer::EventBuffer;
+use crate::matching::auction::SourceLevels;
 use crate::matching::book::{Level, crosses};
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
@@ -241,7 +242,8 @@ impl MirrorUpdater<'_> {
         let mut best_prices = [Side::Buy, Side::Sell].map(|side| market.book.best(side));
         if self.engine.synthetic_book_in_auction(self.instrument).is_some() {
             // The public depth of an auction is what its uncross would leave.
-            let result = market.interest(&self.engine.orders).result_with(&book);
+            let result =
+                market.interest(&self.engine.orders).result_with(&SourceLevels::of_book(&book));
             for (hidden, executed) in book.hidden.iter_mut().zip(result.from_book) {
                 hidden.0 = hidden.0.saturating_add(u64::try_from(executed.0).unwrap_or(u64::MAX));
             }

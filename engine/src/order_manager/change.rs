@@ -345,7 +345,7 @@ impl Engine {
         if !more.is_zero() {
             out.emit(self.ledger.hold(paying, more));
         }
-        let is_in_book = IS_PLAIN || self.orders.get(index).phase != Phase::AwaitingClose;
+        let is_in_book = IS_PLAIN || self.orders.get(index).phase == Phase::Resting;
         if is_in_book {
             let shown = if IS_PLAIN { remaining } else { self.orders.shown(index) };
             let level = market.book.remove(&mut self.orders.slab, index, shown);
@@ -354,7 +354,9 @@ impl Engine {
         self.orders.set_remaining(index, quantity).price = price;
         if !IS_PLAIN && let Some(extra) = self.orders.extra_mut(index) {
             extra.held = needed;
-            market.forget_iceberg(&self.orders, index);
+            if is_in_book {
+                market.forget_iceberg(&self.orders, index);
+            }
         }
         if takes {
             cold_path();

@@ -15,6 +15,9 @@ use protocol::command::*;
 use protocol::instrument::{filter, flag};
 use protocol::*;
 
+/// In an auction of a recorded stock without a daily limit, a market buy pays at most 1.3 times the last price.
+const RECORDED_UPPER_MULTIPLE: u64 = SCALE / 10 * 13;
+
 /// The values computed while checking an order.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CheckedOrder {
@@ -123,10 +126,21 @@ impl Engine {
     #[inline]
     fn limit_market_price(&self, draft: &mut Draft<'_>, market: &Market) -> CheckResult {
         if draft.is_market_in_auction(market.rules.status) && draft.request.side == Side::Buy {
-            let upper = market.upper_price(draft.request.time_in_force, self.now);
+            let daily = self.highest_price_of_day(market);
+            let upper = market.upper_price(draft.request.time_in_force, daily, self.now);
             draft.price = upper.ok_or(RejectReason::NoUpperPrice)?;
         }
         Ok(())
+    }
+
+    /// The daily price limit. A recorded stock needs none, but a market buy must hold funds for some price.
+    #[cold]
+    fn highest_price_of_day(&self, market: &Market) -> Option<Price> {
+        let daily = market.day().map(|day| day.highest_price).filter(|price| !price.is_zero());
+        if daily.is_some() || !self.is_recorded_stock(market) {
+            return daily;
+        }
+        market.last_price().map(|last| times(last, RECORDED_UPPER_MULTIPLE).min(Price::MAX))
     }
 
     /// Runs the checks that depend on the account's orders and funds, and on the book (§3.14 to 17).
@@ -386,8 +400,12 @@ impl Market {
     }
 
     /// Returns the highest price that a market buy may pay in an auction, if any rule limits it (§11).
-    fn upper_price(&self, time_in_force: TimeInForce, now: Stamp) -> Option<Price> {
-        let daily = self.day().map(|day| day.highest_price).filter(|price| !price.is_zero());
+    fn upper_price(
+        &self,
+        time_in_force: TimeInForce,
+        daily: Option<Price>,
+        now: Stamp,
+    ) -> Option<Price> {
         // The other limits will move with the price until the close.
         if time_in_force == TimeInForce::AtClose && daily.is_some() {
             return daily;
@@ -532,7 +550,7 @@ fn check_status(draft: &Draft<'_>, status: InstrumentStatus) -> CheckResult {
 
 /// Whether the last price has already reached the stop price (§3.16).
 #[inline(always)]
-fn would_trigger(new: &OrderRequest, market: &Market) -> bool {
+pub(super) fn would_trigger(new: &OrderRequest, market: &Market) -> bool {
     new.kind.is_contingent()
         && !new.stop_price.is_zero()
         && market.last_price().is_some_and(|last| match new.kind.fires_on_rise(new.side) {

@@ -43,7 +43,7 @@ fn set_back(
         BucketState::KIND if view.decode::<BucketState>()?.open > now.0 / MILLISECOND_NS => {}
         CollectionState::KIND => {
             let mut state: CollectionState = view.decode()?;
-            if state.until != Stamp(0) {
+            if state.until != Stamp(0) && state.until != Stamp::NEVER {
                 state.until = Stamp(state.until.0.saturating_sub(step)).max(now);
             }
             encode(&state, out);

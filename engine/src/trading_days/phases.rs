@@ -3,6 +3,7 @@
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
 use protocol::event::InstrumentStatusSet;
+use protocol::rules::RULES_STOCK_OPERATIONS;
 use protocol::trading_day::{LiftHalt, SetPhase, TradingDay};
 use protocol::*;
 
@@ -81,6 +82,11 @@ impl Engine {
             if day.phase == InstrumentStatus::VolatilityAuction {
                 day.phase = InstrumentStatus::Trading;
             }
+        } else if self.rules >= RULES_STOCK_OPERATIONS {
+            day.phase = status;
+            day.is_halted = false;
+            require(day != current, RejectReason::NoChange)?;
+            day.needs_auction = false;
         } else {
             day.phase = status;
             day.is_halted &= status != InstrumentStatus::Trading;

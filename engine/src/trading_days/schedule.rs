@@ -1,9 +1,8 @@
-//! The beginning and the end of an instrument's trading days (docs/internals/rules-trading-days.md §38 and 41).
+//! The beginning and the end of an instrument's trading days (docs/internals/rules-trading-days.md §38).
 
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
 use crate::matching::market::Market;
-use crate::matching::reference::times;
 use crate::order_manager::risk::DailyVolume;
 use alloc::vec::Vec;
 use protocol::calendar::{ScheduledDay, TradingCalendar, TradingCalendarSet};
@@ -25,8 +24,9 @@ impl Engine {
         let SetTradingDays { plain, price_limit } = *set;
         let calendar = plain.calendar;
         let instrument = self.spot_instrument_of(&plain.symbol)?;
-        let is_valid =
-            calendar.is_valid() && calendar.has_day_ends() && price_limit <= PRICE_LIMIT_MAX;
+        let is_valid = self.is_valid_calendar(&calendar)
+            && calendar.has_day_ends()
+            && price_limit <= PRICE_LIMIT_MAX;
         require(is_valid, RejectReason::InvalidDefinition)?;
         let market = self.venue.market_mut(instrument);
         let current = market.day().copied();
@@ -94,10 +94,8 @@ impl Engine {
         times: ScheduledDay,
         out: &mut EventBuffer,
     ) {
-        let market = self.venue.market_mut(instrument);
-        let day = with_times(day, times, market.calendar());
-        market.publish_day(with_price_limits(day, market.rules.price.unit()), out);
-        self.expire_excluded_orders(instrument, out);
+        let day = with_times(day, times, self.venue.market_mut(instrument).calendar());
+        self.apply_price_limits(instrument, day, out);
     }
 
     /// Does nothing for an instrument without trading days.
@@ -156,9 +154,10 @@ impl Engine {
         let is_interrupted =
             due == InstrumentStatus::Trading && day.phase == InstrumentStatus::VolatilityAuction;
         if !is_interrupted && !market.is_delisted {
+            let phase = self.defer_opening(instrument, due);
             self.enter_phase(
                 instrument,
-                TradingDay { phase: due, ..day },
+                TradingDay { phase, ..day },
                 now >= day.final_auction,
                 out,
             );
@@ -261,18 +260,4 @@ fn with_times(day: TradingDay, times: ScheduledDay, calendar: &TradingCalendar) 
     let previous = calendar.trading_day(day.previous.date).filter(|previous| previous.date != 0);
     let begins = previous.map_or(Stamp(0), |previous| previous.ends);
     TradingDay { date, begins, final_auction, ends, ..day }
-}
-
-fn with_price_limits(day: TradingDay, tick: u64) -> TradingDay {
-    let close = day.previous.close;
-    if day.price_limit == 0 || close.is_zero() {
-        return TradingDay { lowest_price: Price::ZERO, highest_price: Price::ZERO, ..day };
-    }
-    // Without a whole tick, the price of a penny stock could never move.
-    let width = (times(close, day.price_limit.into()).0 / tick).max(1) * tick;
-    TradingDay {
-        lowest_price: Price(close.0.saturating_sub(width).max(tick)).min(close),
-        highest_price: Price(close.0.saturating_add(width)).min(Price::MAX),
-        ..day
-    }
 }

@@ -2,7 +2,7 @@
 
 use crate::engine::{CheckResult, Engine, RULES_CLOSED_CLIENT_IDS, implements, require};
 use crate::event_buffer::EventBuffer;
-use crate::matching::market::Rates;
+use crate::matching::market::{Market, Rates};
 use crate::venue::key_changes::KeysChangedState;
 use crate::venue::reference_data::{
     ACCOUNTS_MAX, ASSETS_MAX, Account, CONFIGURED_ITEMS_MAX, INSTRUMENTS_MAX, KEYS_MAX,
@@ -10,7 +10,7 @@ use crate::venue::reference_data::{
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AVERAGE_MINUTES_MAX, AssetName, filter};
-use protocol::rules::{RULES_BNB, RULES_OPERATIONS};
+use protocol::rules::{RULES_BNB, RULES_OPERATIONS, RULES_STOCK_OPERATIONS};
 use protocol::*;
 
 pub(crate) fn is_valid_definition(definition: &InstrumentDefinition) -> bool {
@@ -58,6 +58,11 @@ pub(crate) fn is_valid_definition(definition: &InstrumentDefinition) -> bool {
         && definition.status != InstrumentStatus::VolatilityAuction
 }
 
+/// Auctions, and all phases of a trading day, start and end only through `SetInstrumentStatus`.
+fn changes_phase(market: &Market, new_status: InstrumentStatus) -> bool {
+    market.is_collecting() || new_status.is_auction() || market.day().is_some()
+}
+
 impl Engine {
     pub(crate) fn genesis(&mut self, command: &Genesis, out: &mut EventBuffer) -> CheckResult {
         if self.genesis.is_some() {
@@ -89,17 +94,20 @@ impl Engine {
         definition: &InstrumentDefinition,
         out: &mut EventBuffer,
     ) -> CheckResult {
-        if !is_valid_definition(definition) {
+        let existing = self.venue.instrument_named(&definition.symbol);
+        let before = existing.map(|id| *self.venue.market_mut(id).definition());
+        let kept_status = existing.and_then(|id| self.kept_status(id, definition.status));
+        let stated =
+            if kept_status.is_some() { InstrumentStatus::Trading } else { definition.status };
+        if !is_valid_definition(&InstrumentDefinition { status: stated, ..*definition }) {
             return Err(RejectReason::InvalidDefinition);
         }
-        let existing = self.venue.instrument_named(&definition.symbol);
+        let status = kept_status.unwrap_or(definition.status);
+        let definition = &InstrumentDefinition { status, ..*definition };
         if let Some(id) = existing {
             let market = self.venue.market_mut(id);
             let current = market.definition();
-            // Auctions, and all phases of a trading day, start and end only through `SetInstrumentStatus`.
-            let has_phase =
-                market.is_collecting() || definition.status.is_auction() || market.day().is_some();
-            if has_phase && current.status != definition.status {
+            if changes_phase(market, status) && current.status != status {
                 return Err(RejectReason::InvalidDefinition);
             }
             let changes_kind = market.contract.is_some() && !definition.suits_contract();
@@ -134,7 +142,20 @@ impl Engine {
         assert!(market.definition() == definition, "instrument {id} is defined as another one");
         let (base, quote) = (market.base, market.quote);
         out.emit(InstrumentDefined { instrument: id, base, quote, definition: *definition });
+        if let Some(before) = before.filter(|_| self.rules >= RULES_STOCK_OPERATIONS) {
+            self.follow_definition(id, before.reference_price, out);
+        }
         Ok(())
+    }
+
+    /// The instrument's status, if a definition with this one must not change it. The phase may have changed since the
+    /// sender looked.
+    fn kept_status(&self, id: InstrumentId, stated: InstrumentStatus) -> Option<InstrumentStatus> {
+        let market = self.venue.market(id)?;
+        let follows_calendar = market.calendar.is_some() && !market.is_delisted;
+        let is_kept = self.rules >= RULES_STOCK_OPERATIONS
+            && (follows_calendar || changes_phase(market, stated));
+        is_kept.then_some(market.rules.status)
     }
 
     /// Checks the limits on the numbers of instruments and assets.

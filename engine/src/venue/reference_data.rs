@@ -14,7 +14,7 @@ use protocol::instrument::{AssetName, Symbol};
 use protocol::rules::DISCOUNT_ASSET;
 use protocol::*;
 
-pub(crate) const INSTRUMENTS_MAX: usize = 65_536;
+pub const INSTRUMENTS_MAX: usize = 65_536;
 pub(crate) const ASSETS_MAX: usize = 65_536;
 pub(crate) const ACCOUNTS_MAX: usize = 1_048_576;
 pub(crate) const KEYS_MAX: usize = 1_048_576;

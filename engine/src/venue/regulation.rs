@@ -161,11 +161,16 @@ impl Engine {
         calendar: &TradingCalendar,
     ) -> Result<InstrumentId, RejectReason> {
         let instrument = self.spot_instrument_of(symbol)?;
-        require(calendar.is_valid(), RejectReason::InvalidDefinition)?;
+        require(self.is_valid_calendar(calendar), RejectReason::InvalidDefinition)?;
         let market = self.venue.market_mut(instrument);
         require(market.calendar() != calendar || market.day().is_some(), RejectReason::NoChange)?;
         self.store_calendar(instrument, calendar);
         Ok(instrument)
+    }
+
+    pub(crate) fn is_valid_calendar(&self, calendar: &TradingCalendar) -> bool {
+        calendar.is_valid()
+            && (self.rules >= rules::RULES_STOCK_OPERATIONS || !calendar.has_nyse_holidays())
     }
 
     pub(crate) fn store_calendar(&mut self, instrument: InstrumentId, calendar: &TradingCalendar) {

@@ -428,6 +428,9 @@ impl Accounts {
             Event::OrderReplaced(event) => {
                 self.change(event.order, |order| order.replace(event, stamp));
             }
+            Event::OrderDetailsChanged(event) => {
+                self.change(event.order, |order| order.change_details(event));
+            }
             Event::OrderRenamed(event) => self.rename(event.order, &event.client_order_id),
             Event::OrderAmended(event) => self.order_amended(event, stamp),
             Event::MatchPrevented(event) => self.match_prevented(event, stamp),

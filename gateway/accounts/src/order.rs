@@ -2,8 +2,8 @@
 
 use protocol::command::{ClientOrderId, OrderDetails, OrderRequest, OrderTerms};
 use protocol::event::{
-    MatchPrevented, OrderAcceptedWithTerms, OrderActivated, OrderAmended, OrderClosed, OrderFilled,
-    OrderReplaced,
+    MatchPrevented, OrderAcceptedWithTerms, OrderActivated, OrderAmended, OrderClosed,
+    OrderDetailsChanged, OrderFilled, OrderReplaced,
 };
 use protocol::futures::{ContractOptions, ContractTerms, OrderSource};
 use protocol::{
@@ -186,6 +186,14 @@ impl Order {
             self.working = Some(stamp);
         }
         self.updated = stamp;
+    }
+
+    pub fn change_details(&mut self, event: &OrderDetailsChanged) {
+        self.stop_price = event.stop_price;
+        self.time_in_force = event.time_in_force;
+        if event.details != *self.details() {
+            self.details = Some(Box::new(event.details));
+        }
     }
 
     pub fn close(&mut self, event: &OrderClosed, stamp: Stamp) {

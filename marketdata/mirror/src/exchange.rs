@@ -224,6 +224,7 @@ impl ExchangeState {
             Event::TrailingStarted(it) => it.instrument,
             Event::OrderPegged(it) => it.instrument,
             Event::OrderReplaced(it) => it.instrument,
+            Event::OrderDetailsChanged(changed) => changed.instrument,
             Event::OrderActivated(it) => it.instrument,
             _ => return,
         };

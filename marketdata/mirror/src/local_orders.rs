@@ -101,6 +101,9 @@ impl LocalOrders {
             Event::OrderReplaced(it) => {
                 self.change(it.order, |order| order.request.price = it.price)
             }
+            Event::OrderDetailsChanged(changed) => {
+                self.change(changed.order, |order| order.request.stop_price = changed.stop_price)
+            }
             Event::OrderActivated(it) => self.change(it.order, |order| {
                 order.is_pending = false;
                 order.request.price =

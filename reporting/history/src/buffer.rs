@@ -132,6 +132,9 @@ impl TableBuffer {
             Event::OrderRenamed(event) => {
                 self.change(event.order, |order| order.client_order_id = event.client_order_id);
             }
+            Event::OrderDetailsChanged(event) => {
+                self.change(event.order, |order| order.change_details(event));
+            }
             Event::OrderAmended(event) => self.amended(event, at),
             Event::OrderPegged(event) => {
                 self.change(event.order, |order| order.pegged_price = event.price);

@@ -204,6 +204,7 @@ fn named(command: &Command) -> CommandDetails {
         Command::SetTradingCalendar(set) => (None, text(&set.symbol)),
         Command::EndTradingDay(end) => (None, text(&end.symbol)),
         Command::SetPhase(set) => (None, text(&set.symbol)),
+        Command::SetLastClose(set) => (None, text(&set.symbol)),
         Command::LiftHalt(lift) => (None, text(&lift.symbol)),
         _ => (None, None),
     };

@@ -139,6 +139,12 @@ impl EventTracker {
             }
             Event::OrderActivated(it) => self.arrive(it.order, it.instrument, false),
             Event::OrderReplaced(it) => self.arrive(it.order, it.instrument, false),
+            Event::OrderDetailsChanged(changed) => {
+                let open = self.orders.get_mut(&changed.order);
+                if let Some(open) = open.filter(|open| !open.stop_price.is_zero()) {
+                    open.stop_price = changed.stop_price;
+                }
+            }
             Event::OrderTriggered(it) => self.arrive(it.order, it.instrument, true),
             Event::OrderRefused(it) if is_own(it.account) && self.tracker.covers(it.instrument) => {
                 *self.rejected.entry(it.reason).or_default() += 1;

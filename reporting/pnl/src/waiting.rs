@@ -90,6 +90,9 @@ impl WaitingOrders {
             }
             Event::OrderActivated(activated) => self.renew(activated.order, None, now),
             Event::OrderReplaced(replaced) => self.renew(replaced.order, Some(replaced.price), now),
+            Event::OrderDetailsChanged(changed) => {
+                self.move_stop(changed.order, changed.stop_price, now);
+            }
             Event::OrderTriggered(triggered) => {
                 self.trigger(Id::Order(triggered.order.0), triggered.order, now)
             }
@@ -153,7 +156,17 @@ impl WaitingOrders {
     fn renew(&mut self, order: OrderId, limit: Option<Price>, since: Stamp) {
         let Some(waiting) = self.remove(Id::Order(order.0)) else { return };
         let price = limit.filter(|_| waiting.kind == Kind::Limit).unwrap_or(waiting.price);
-        self.add(Id::Order(order.0), Waiting { price, since, ..waiting });
+        let limit = limit.unwrap_or(waiting.limit);
+        self.add(Id::Order(order.0), Waiting { price, limit, since, ..waiting });
+    }
+
+    fn move_stop(&mut self, order: OrderId, price: Price, since: Stamp) {
+        let id = Id::Order(order.0);
+        let Some(&waiting) = self.orders.get(&id) else { return };
+        if waiting.kind == Kind::Stop && ![TRAILING, price].contains(&waiting.price) {
+            self.remove(id);
+            self.add(id, Waiting { price, since, ..waiting });
+        }
     }
 
     fn trigger(&mut self, id: Id, order: OrderId, now: Stamp) {

@@ -297,7 +297,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=19;
+const RULES: std::ops::RangeInclusive<u32> = 2..=20;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -426,7 +426,14 @@ impl Model {
             Command::CancelReplace(command) => self.cancel_replace(command, None),
             Command::AmendOrder(command) => self.amend_order(command),
             Command::ReplaceOrder(command) => self.replace_order(command),
-            Command::ModifyOrder(command) => self.modify_order(command),
+            Command::ModifyOrder(command) => self.modify_order(command, None),
+            Command::ModifyOrderWithDetails(_) | Command::SetLastClose(_) if self.rules < 20 => {
+                Err(RejectReason::UnknownRules)
+            }
+            Command::ModifyOrderWithDetails(command) => {
+                self.modify_order(&command.plain, Some(command))
+            }
+            Command::SetLastClose(command) => self.set_last_close(command),
             Command::UpdateFixSession(command) => self.update_fix_session(command),
             Command::CancelOrderList(command) => self.cancel_order_list(command),
             Command::TimedFixLogon(command) => self.timed_fix_logon(command),

@@ -48,9 +48,15 @@ fn unknown_reasons(rules: &str) -> Vec<String> {
 #[test]
 fn the_rules_say_when_each_reason_is_given() {
     let docs = test_support::repository_path("docs/internals");
-    let rules = ["rules.md", "rules-venue.md", "rules-futures.md", "rules-trading-days.md"]
-        .map(|it| fs::read_to_string(docs.join(it)).unwrap())
-        .concat();
+    let rules = [
+        "rules.md",
+        "rules-venue.md",
+        "rules-futures.md",
+        "rules-trading-days.md",
+        "rules-stocks.md",
+    ]
+    .map(|it| fs::read_to_string(docs.join(it)).unwrap())
+    .concat();
     for reason in RejectReason::ALL {
         let name = format!("{reason:?}");
         assert!(!sections_of(&name, &rules).is_empty(), "no rule rejects with `{name}`");

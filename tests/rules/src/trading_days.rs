@@ -39,6 +39,10 @@ impl Observer {
                 let ends = *self.ends.entry(accepted.request.instrument).or_default();
                 self.orders.insert(accepted.order, (accepted.request.time_in_force, ends));
             }
+            Event::OrderDetailsChanged(changed) => {
+                let ends = *self.ends.entry(changed.instrument).or_default();
+                self.orders.insert(changed.order, (changed.time_in_force, ends));
+            }
             Event::Trade(trade) if let Some(day) = self.days.get(&trade.instrument) => {
                 assert!(!day.is_halted && !day.needs_auction, "{trade:?} in {day:?}");
                 let is_within = (day.lowest_price..=day.highest_price).contains(&trade.price);

@@ -414,12 +414,14 @@ impl StoryParser {
                     Some(id) => id,
                     None => self.automatic_id()?,
                 };
+                let conditions =
+                    if verb == "modify" { trading_days::take_conditions(words)? } else { None };
                 let instrument = self.next_instrument(words, InstrumentId(1))?;
                 let order = next_order(words)?;
                 let quantity = Quantity(key_units(words, "to")?);
                 if verb == "modify" {
                     let price = Price(key_units(words, "@")?);
-                    return Ok(ModifyOrder {
+                    let plain = ModifyOrder {
                         envelope,
                         account,
                         instrument,
@@ -428,6 +430,15 @@ impl StoryParser {
                         new_client_order_id,
                         price,
                         quantity,
+                    };
+                    let Some((stop_price, time_in_force, details)) = conditions else {
+                        return Ok(plain.into());
+                    };
+                    return Ok(ModifyOrderWithDetails {
+                        plain,
+                        stop_price,
+                        time_in_force,
+                        details,
                     }
                     .into());
                 }

@@ -93,6 +93,12 @@ pub(super) fn parse_trading_calendar(words: &mut Words<'_>) -> ParseResult<Tradi
         closure.day = u16::try_from(next_day(words)?).map_err(|_| "the date is too late")?;
         closure.second = parse_second(words.next("a time")?)?;
     }
+    if words.take("nyse") {
+        if calendar.used_closures().len() == calendar.closures.len() {
+            return Err("too many closures".into());
+        }
+        calendar = calendar.with_nyse_holidays();
+    }
     calendar.entries = parse_calendar(words)?;
     Ok(calendar)
 }

@@ -5,6 +5,8 @@
 //! day end SYMBOL|all 2027-02-02
 //! day phase SYMBOL TRADING
 //! day resume SYMBOL
+//! day close SYMBOL 20
+//! ACCOUNT modify #1 to 1 @ 100 details [stop=90] [lasts=gtd] [until=2027-02-03] …
 //! ACCOUNT sell 1 @ 100 gtd details [until=2027-02-03] [mark=short] [customer=NAME] [restored]
 //! ```
 
@@ -16,7 +18,7 @@ use super::settings::*;
 use super::words::*;
 
 pub(super) fn is_day_line(words: &Words<'_>) -> bool {
-    ["limit", "end", "phase", "resume"].contains(&words.peek())
+    ["limit", "end", "phase", "resume", "close"].contains(&words.peek())
 }
 
 pub(super) fn parse_day_line(words: &mut Words<'_>) -> ParseResult<Command> {
@@ -34,6 +36,11 @@ pub(super) fn parse_day_line(words: &mut Words<'_>) -> ParseResult<Command> {
     }
     if words.take("resume") {
         return Ok(LiftHalt { envelope, symbol: next_name(words)? }.into());
+    }
+    if words.take("close") {
+        let symbol = next_name(words)?;
+        let price = Price(parse_units(words.next("a price")?)?);
+        return Ok(SetLastClose { envelope, symbol, price }.into());
     }
     let price_limit = key_rate(words, "limit")?;
     words.take("hours");
@@ -59,6 +66,16 @@ pub(super) fn take_details(words: &mut Words<'_>) -> ParseResult<Option<OrderDet
         short_sale: words.option("mark").map_or(Ok(ShortSale::None), parse_word)?,
         customer_account: option_name(words, "customer")?.unwrap_or_default(),
     }))
+}
+
+/// Takes what a modification changes besides id, price and quantity.
+pub(super) fn take_conditions(
+    words: &mut Words<'_>,
+) -> ParseResult<Option<(Price, TimeInForce, OrderDetails)>> {
+    let Some(details) = take_details(words)? else { return Ok(None) };
+    let stop_price = Price(words.option("stop").map_or(Ok(0), parse_units)?);
+    let time_in_force = words.option("lasts").map_or(Ok(TimeInForce::Gtc), parse_word)?;
+    Ok(Some((stop_price, time_in_force, details)))
 }
 
 fn parse_day(text: &str) -> ParseResult<u32> {

@@ -130,6 +130,14 @@ impl CommandFormatter<'_> {
                 write!(out, "day phase {} {}", self.named(&set.symbol), set.phase)
             }
             Command::LiftHalt(lift) => write!(out, "day resume {}", self.named(&lift.symbol)),
+            Command::SetLastClose(set) => {
+                write!(out, "day close {} {}", self.named(&set.symbol), short(set.price))
+            }
+            Command::ModifyOrderWithDetails(modify) => {
+                out.write_str(&self.command_line(&modify.plain.into()))?;
+                self.write_details(&modify.details, out)?;
+                super::trading_days::write_conditions(modify.stop_price, modify.time_in_force, out)
+            }
             Command::NewOrderWithDetails(NewOrderWithDetails { plain, details, is_restored }) => {
                 write!(out, "{} ", self.account(plain.request.account))?;
                 self.write_request(&plain.request, &plain.terms, out)?;

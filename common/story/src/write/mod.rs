@@ -238,6 +238,11 @@ impl Story {
                 write!(out, "order #{}", set.order)?;
                 self.wording(Form::Short).write_details(&set.details, out)
             }
+            Event::OrderDetailsChanged(changed) => {
+                write!(out, "changed #{}", changed.order)?;
+                self.wording(Form::Short).write_details(&changed.details, out)?;
+                trading_days::write_conditions(changed.stop_price, changed.time_in_force, out)
+            }
             Event::CommissionAssetSet(set) => out.write_str(commission_asset(set.is_quote)),
             Event::CalendarSet(it) => {
                 write!(out, "calendar {}", self.names.symbol(it.instrument))?;

@@ -105,6 +105,9 @@ pub(super) fn write_trading_calendar(
         write!(out, " closed {} ", date::day_text(closure.day.into()))?;
         write_second(closure.second.into(), out)?;
     }
+    if calendar.has_nyse_holidays() {
+        out.write_str(" nyse")?;
+    }
     write_calendar(&calendar.entries, out)
 }
 

@@ -1,9 +1,9 @@
 //! Writes the state of a trading day, and the details of an order.
 
-use protocol::ShortSale;
 use protocol::command::OrderDetails;
 use protocol::date::day_text;
 use protocol::trading_day::{DayPrices, TradingDay};
+use protocol::{Price, ShortSale, TimeInForce};
 use std::fmt::{self, Write};
 
 use super::values::units;
@@ -27,6 +27,17 @@ impl CommandFormatter<'_> {
         }
         Ok(())
     }
+}
+
+pub(super) fn write_conditions(
+    stop_price: Price,
+    time_in_force: TimeInForce,
+    out: &mut impl Write,
+) -> fmt::Result {
+    if !stop_price.is_zero() {
+        write!(out, " stop={}", units(stop_price.0))?;
+    }
+    write!(out, " lasts={}", time_in_force.as_str().to_ascii_lowercase())
 }
 
 pub(super) fn write_day(day: &TradingDay, out: &mut impl Write) -> fmt::Result {

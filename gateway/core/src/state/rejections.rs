@@ -212,6 +212,7 @@ impl RequestSummary {
             | Command::ModificationWithOptions(_)
             | Command::NewOrderWithDetails(_)
             | Command::CancelReplaceWithDetails(_)
+            | Command::ModifyOrderWithDetails(_)
                 if let Some(plain) = command.plain() =>
             {
                 RequestSummary::of(method, &plain)

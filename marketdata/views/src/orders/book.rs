@@ -201,7 +201,7 @@ impl Book {
                 true
             }),
             Event::OrderReplaced(replaced) => {
-                // An order for the close can be changed while it waits outside the book.
+                // A stop, or an order for the close, can be changed while it waits outside the book.
                 let rests =
                     self.orders.get(&replaced.order).is_some_and(|order| order.priority != 0);
                 self.restart(replaced.order, out, |order| {

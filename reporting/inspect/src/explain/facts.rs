@@ -268,6 +268,7 @@ pub(super) fn subject(event: &Event) -> Option<OrderId> {
         Event::OrderClosed(it) => it.order,
         Event::OrderAmended(it) => it.order,
         Event::OrderRenamed(it) => it.order,
+        Event::OrderDetailsChanged(changed) => changed.order,
         Event::OrderReplaced(it) => it.order,
         Event::OrderActivated(it) => it.order,
         Event::OrderPegged(it) => it.order,

@@ -203,6 +203,19 @@ impl AuditTrail {
                 ];
                 self.add_step(at, "amended", words, details);
             }
+            Event::OrderDetailsChanged(changed) => {
+                self.request.stop_price = changed.stop_price;
+                self.request.time_in_force = changed.time_in_force;
+                let mut words = format!("changed: time in force {}", changed.time_in_force);
+                if !changed.stop_price.is_zero() {
+                    words += &format!(", stop price {}", short(changed.stop_price));
+                }
+                let details = [
+                    ("stopPrice", text(changed.stop_price)),
+                    ("timeInForce", json!(changed.time_in_force.as_str())),
+                ];
+                self.add_step(at, "changed", words, details);
+            }
             Event::OrderRenamed(it) => {
                 self.request.client_order_id = it.client_order_id;
                 let words = format!("renamed: client order id {}", it.client_order_id);

@@ -89,6 +89,7 @@ impl LostChanges {
             Event::OrderActivated(order) => self.add_text(order.account, event),
             Event::OrderPegged(order) => self.add_text(order.account, event),
             Event::OrderRefused(order) => self.add_text(order.account, event),
+            Event::OrderDetailsChanged(order) => self.add_text(order.account, event),
             Event::OrderRenamed(order) => self.add_text(order.account, event),
             Event::TrailingStarted(order) => self.add_text(order.account, event),
             Event::OrderListAccepted(list) => self.add_text(list.account, event),

@@ -86,7 +86,7 @@ impl Model {
             price_before,
         });
         self.update_hold_and_emit(id);
-        if before.location == OrderLocation::AwaitingClose {
+        if matches!(before.location, OrderLocation::AwaitingClose | OrderLocation::Waiting) {
             self.order_mut(id).location = before.location;
             return;
         }

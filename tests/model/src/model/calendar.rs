@@ -3,8 +3,9 @@
 use super::limits::check_calendar;
 use super::*;
 use protocol::calendar::{
-    Closure, ScheduledDay, SetTradingCalendar, TradingCalendarSet, UtcOffset,
+    CLOSURES_MAX, Closure, ScheduledDay, SetTradingCalendar, TradingCalendarSet, UtcOffset,
 };
+use protocol::holidays::{is_nyse_early_close, is_nyse_holiday};
 
 const DAY_S: i128 = 86_400;
 /// A week, and a day for the offset.
@@ -50,7 +51,11 @@ impl Model {
         let at = self.find_instrument(symbol).ok_or(RejectReason::UnknownInstrument)?;
         self.check_spot(at)?;
         check_calendar(&calendar.entries)?;
-        if !has_valid_zone_and_closures(calendar) {
+        let mut listed = *calendar;
+        if self.rules >= 20 && has_holiday_rules(calendar) && calendar.entries[0].weekdays != 0 {
+            listed.closures[CLOSURES_MAX - 1] = Closure::default();
+        }
+        if !has_valid_zone_and_closures(&listed) {
             return Err(RejectReason::InvalidDefinition);
         }
         Ok(self.instruments[at].id)
@@ -102,7 +107,7 @@ pub(super) fn status_between(
 
 /// The times of a date, if it is a trading date. (§38)
 pub(super) fn times_of(calendar: &TradingCalendar, date: u32) -> Option<ScheduledDay> {
-    if date == 0 || calendar.closures.contains(&Closure { day: date as u16, second: 0 }) {
+    if date == 0 || closure_on(calendar, date.into()) == Some(0) {
         return None;
     }
     let day = i128::from(date);
@@ -126,6 +131,26 @@ pub(super) fn times_of(calendar: &TradingCalendar, date: u32) -> Option<Schedule
     times
 }
 
+fn has_holiday_rules(calendar: &TradingCalendar) -> bool {
+    calendar.closures.last() == Some(&Closure { day: 0, second: 1 })
+}
+
+/// The dates of the holiday rules are tested against the published ones. (§49)
+fn closure_on(calendar: &TradingCalendar, day: i128) -> Option<i128> {
+    let listed = calendar.closures.iter().find(|closure| i128::from(closure.day) == day);
+    if listed.is_some() || !has_holiday_rules(calendar) {
+        return listed.map(|closure| closure.second.into());
+    }
+    if is_nyse_holiday(day as u64) {
+        return Some(0);
+    }
+    let is_close = |entry: &&CalendarEntry| {
+        entry.weekdays & (1 << ((day + 3) % 7)) != 0 && entry.status == InstrumentStatus::Closed
+    };
+    let usual = calendar.entries.iter().filter(is_close).map(|entry| entry.second).max()?;
+    is_nyse_early_close(day as u64).then_some((i128::from(usual) - 3 * 3_600).max(0))
+}
+
 /// The seconds of a local date at which the status changes, in their order.
 fn changes_on(calendar: &TradingCalendar, day: i128) -> Vec<(i128, InstrumentStatus)> {
     // The first day of 1970 was a Thursday.
@@ -133,8 +158,7 @@ fn changes_on(calendar: &TradingCalendar, day: i128) -> Vec<(i128, InstrumentSta
     let entries = calendar.entries.iter().filter(|entry| entry.weekdays & (1 << weekday) != 0);
     let mut changes = Vec::from_iter(entries.map(|entry| (i128::from(entry.second), entry.status)));
     changes.sort_by_key(|(second, _)| *second);
-    let closure = calendar.closures.iter().find(|closure| i128::from(closure.day) == day);
-    let Some(close) = closure.map(|closure| i128::from(closure.second)) else { return changes };
+    let Some(close) = closure_on(calendar, day) else { return changes };
     let auction = changes.iter().rfind(|(_, status)| *status == InstrumentStatus::ClosingAuction);
     let length = auction.and_then(|(begins, _)| {
         let mut later = changes.iter().filter(|(second, _)| second >= begins);

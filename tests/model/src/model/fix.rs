@@ -78,7 +78,11 @@ impl Model {
         Ok(())
     }
 
-    pub(super) fn modify_order(&mut self, command: &ModifyOrder) -> CheckResult {
+    pub(super) fn modify_order(
+        &mut self,
+        command: &ModifyOrder,
+        extended: Option<&ModifyOrderWithDetails>,
+    ) -> CheckResult {
         let ModifyOrder { account, instrument, order, client_order_id, price, quantity, .. } =
             *command;
         if self.rules < 7 {
@@ -90,10 +94,34 @@ impl Model {
         let (client_order_id, client_order_id_before) =
             (command.new_client_order_id, before.request.client_order_id);
         let request = OrderRequest { price, quantity, client_order_id, ..before.request };
-        let after = Order { request, ..before.clone() };
+        let mut after = Order { request, ..before.clone() };
+        if let Some(extended) = extended {
+            after.request.stop_price = extended.stop_price;
+            after.request.time_in_force = extended.time_in_force;
+            if extended.details != before.details.unwrap_or(OrderDetails::NONE) {
+                after.details = Some(extended.details);
+            }
+        }
         let keeps_priority = price == before.request.price && quantity <= before.request.quantity;
         self.check_modifiable(&before, &after, keeps_priority)?;
         self.check_modified(&before, &after, keeps_priority)?;
+        let OrderRequest { stop_price, time_in_force, .. } = after.request;
+        if (stop_price, time_in_force, after.details)
+            != (before.request.stop_price, before.request.time_in_force, before.details)
+        {
+            let changed = self.order_mut(id);
+            changed.request.stop_price = stop_price;
+            changed.request.time_in_force = time_in_force;
+            changed.details = after.details;
+            self.emit(OrderDetailsChanged {
+                order: id,
+                account,
+                instrument,
+                stop_price,
+                time_in_force,
+                details: after.details.unwrap_or(OrderDetails::NONE),
+            });
+        }
         if keeps_priority {
             self.order_mut(id).request.quantity = quantity;
             self.amend(&before, client_order_id);
@@ -122,17 +150,35 @@ impl Model {
         if is_bound || before.contract.is_some() {
             return Err(RejectReason::UnsupportedCombination);
         }
+        let awaits_stop = before.location == OrderLocation::Waiting
+            && before.extreme.is_none()
+            && !before.request.stop_price.is_zero()
+            && !self.queue.contains(&DueEntry::Order(before.id));
+        if after.request.stop_price != before.request.stop_price {
+            if !awaits_stop {
+                return Err(RejectReason::UnsupportedCombination);
+            }
+            if after.request.stop_price.is_zero() {
+                return Err(RejectReason::InvalidStopPrice);
+            }
+        }
+        let lasting = [TimeInForce::Gtc, TimeInForce::Day, TimeInForce::Gtd];
+        let times = [before.request.time_in_force, after.request.time_in_force];
+        if times[0] != times[1] && !times.iter().all(|time| lasting.contains(time)) {
+            return Err(RejectReason::UnsupportedCombination);
+        }
         if keeps_priority {
             self.check_flag(instrument, flag::AMEND, RejectReason::AmendNotSupported)?;
-            if after.request == before.request {
+            if after.request == before.request && after.details == before.details {
                 return Err(RejectReason::NoChange);
             }
             self.check_amend_count(before)?;
         } else {
             let reason = RejectReason::CancelReplaceNotSupported;
             self.check_flag(instrument, flag::CANCEL_REPLACE, reason)?;
-            let waits =
-                before.location == OrderLocation::AwaitingClose && before.request.kind.is_limit();
+            let waits = (awaits_stop && self.rules >= 20)
+                || before.location == OrderLocation::AwaitingClose
+                    && before.request.kind.is_limit();
             if !waits && !matches!(before.location, OrderLocation::Resting(_)) {
                 return Err(RejectReason::NotInBook);
             }
@@ -154,11 +200,19 @@ impl Model {
         if after.request.client_order_id != before.request.client_order_id {
             without.check_client_order_id(&after.request)?;
         }
+        let last = self.last_price(after.request.instrument);
+        if after.request.stop_price != before.request.stop_price
+            && last.is_some_and(|last| after.is_reached_at(last))
+        {
+            return Err(RejectReason::WouldTriggerImmediately);
+        }
         if keeps_priority {
             return Ok(());
         }
         let open = OrderRequest { quantity: Quantity(after.remaining()), ..after.request };
-        self.check_value(&Order::new(open, after.terms), &[open.price])?;
+        if open.kind.is_limit() {
+            self.check_value(&Order::new(open, after.terms), &[open.price])?;
+        }
         if self.free(before) + before.held < after.need() {
             return Err(RejectReason::InsufficientBalance);
         }

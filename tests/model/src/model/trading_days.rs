@@ -117,11 +117,36 @@ impl Model {
 
     /// Steps 5 and 6 of the end of a day.
     fn begin_day(&mut self, id: InstrumentId, mut day: TradingDay, times: ScheduledDay) {
-        let Instrument { calendar, definition, .. } = self.instrument(id);
+        let calendar = &self.instrument(id).calendar;
         day.date = times.date;
         day.begins = times_of(calendar, day.previous.date).map_or(Stamp(0), |before| before.ends);
         day.final_auction = times.final_auction;
         day.ends = times.ends;
+        self.set_limits(id, day);
+    }
+
+    pub(super) fn set_last_close(&mut self, set: &SetLastClose) -> CheckResult {
+        let id = self.find_with_days(&set.symbol)?;
+        if set.price.is_zero() || set.price > Price::MAX {
+            return Err(RejectReason::InvalidPrice);
+        }
+        let mut day = self.day(id);
+        if day.previous.close == set.price {
+            return Err(RejectReason::NoChange);
+        }
+        day.previous.close = set.price;
+        if day.open.is_zero() {
+            let instrument = self.instrument_mut(id);
+            instrument.last_trade = Some(set.price);
+            instrument.minutes.clear();
+            instrument.reference_trades.clear();
+        }
+        self.set_limits(id, day);
+        Ok(())
+    }
+
+    pub(super) fn set_limits(&mut self, id: InstrumentId, mut day: TradingDay) {
+        let definition = &self.instrument(id).definition;
         day.lowest_price = Price::ZERO;
         day.highest_price = Price::ZERO;
         let close = i128::from(day.previous.close.0);
@@ -256,12 +281,12 @@ impl Model {
             Halt if day.phase == VolatilityAuction => (Trading, true),
             Halt => (day.phase, true),
             Trading => (Trading, false),
-            other => (other, day.is_halted),
+            other => (other, day.is_halted && self.rules < 20),
         };
         if phase == day.phase && is_halted == day.is_halted {
             return Err(RejectReason::NoChange);
         }
-        let needs_auction = day.needs_auction || is_halted;
+        let needs_auction = is_halted || (day.needs_auction && self.rules < 20);
         self.change_phase_of_day(
             id,
             TradingDay { phase, is_halted, needs_auction, ..day },

@@ -56,10 +56,25 @@ impl Model {
 
     pub(super) fn define_instrument(&mut self, definition: &InstrumentDefinition) -> CheckResult {
         let at = self.find_instrument(&definition.symbol);
-        check_instrument(definition)?;
-        if self.bypasses_a_phase_change(at, definition.status) {
+        let before = at.map(|at| self.instruments[at].definition);
+        let follows_calendar = at.map(|at| &self.instruments[at]).is_some_and(|instrument| {
+            instrument.calendar != TradingCalendar::NONE && !instrument.is_delisted
+        });
+        let bypasses = self.bypasses_a_phase_change(at, definition.status);
+        let mut definition = *definition;
+        if let Some(before) = before
+            && self.rules >= 20
+            && (follows_calendar || bypasses || before.status == definition.status)
+        {
+            definition.status = InstrumentStatus::Trading;
+            check_instrument(&definition)?;
+            definition.status = before.status;
+        } else if bypasses {
             return Err(RejectReason::InvalidDefinition);
+        } else {
+            check_instrument(&definition)?;
         }
+        let definition = &definition;
         self.check_beside_contracts(at, definition)?;
         if let Some(at) = at {
             let known = &self.instruments[at].definition;
@@ -79,6 +94,16 @@ impl Model {
         }
         let defined = self.store_instrument(at, definition);
         self.emit(defined);
+        if let Some(mut day) = self.instrument(defined.instrument).day
+            && self.rules >= 20
+        {
+            let has_new_reference =
+                before.is_some_and(|before| before.reference_price != definition.reference_price);
+            if has_new_reference && self.instrument(defined.instrument).last_trade.is_none() {
+                day.previous.close = definition.reference_price;
+            }
+            self.set_limits(defined.instrument, day);
+        }
         Ok(())
     }
 

@@ -109,6 +109,7 @@ impl RandomLog {
                 let details = self.choose_time_in_force(&mut plain.request);
                 CancelReplaceWithDetails { plain, details }.into()
             }
+            Command::ModifyOrder(plain) if self.random.one_in(2) => self.change_details(plain),
             Command::NewOrderList(mut list) if self.random.one_in(20) => {
                 self.choose_time_in_force(&mut list.orders[0].request);
                 Command::NewOrderList(list)
@@ -147,8 +148,28 @@ impl RandomLog {
                 self.endings.push(LiftHalt { envelope, symbol }.into());
                 SetInstrumentStatus { envelope, symbol, status: Halt }.into()
             }
+            12..14 => {
+                let ticks = self.random.below(41) as i64 - 20;
+                let price = self.market.base.price(instrument as usize, ticks);
+                let price = self.random.pick(&[price, price, price, Price::ZERO, Price(u64::MAX)]);
+                SetLastClose { envelope, symbol, price }.into()
+            }
             _ => LiftHalt { envelope, symbol }.into(),
         }
+    }
+
+    /// An order without a limit price is taken for a stop order, as are some others.
+    fn change_details(&mut self, plain: ModifyOrder) -> Command {
+        let instrument = plain.instrument.0.wrapping_sub(1) % self.shape.instruments;
+        let mut request = OrderRequest { instrument: plain.instrument, ..OrderRequest::EMPTY };
+        let details = self.choose_time_in_force(&mut request);
+        let mut stop_price = Price::ZERO;
+        if plain.price.is_zero() || self.random.one_in(3) {
+            let ticks = self.random.below(41) as i64 - 20;
+            stop_price = self.market.base.price(instrument as usize, ticks);
+        }
+        let time_in_force = request.time_in_force;
+        ModifyOrderWithDetails { plain, stop_price, time_in_force, details }.into()
     }
 
     fn with_details(&mut self, mut plain: NewOrderWithTerms) -> Command {
@@ -207,6 +228,9 @@ impl RandomLog {
         calendar.offsets[1] = UtcOffset { from, minutes: minutes + random.pick(&[-60, 60]) };
         let day = (self.now / DAY_NS + random.below(4)) as u16;
         calendar.closures[0] = Closure { day, second: random.pick(&[0, 13 * 3_600]) };
+        if random.one_in(3) {
+            calendar = calendar.with_nyse_holidays();
+        }
         let price_limit = random.pick(&[
             0,
             0,
