@@ -16,6 +16,7 @@ mod executed;
 mod logon;
 mod market_status;
 mod message;
+mod modification;
 mod orders;
 mod packed;
 mod parameters;
@@ -26,6 +27,7 @@ mod responses;
 mod session;
 mod store;
 mod transmitter;
+mod unsupported_fields;
 
 pub use connection::{Connection, Update};
 pub use connection_id::ConnectionId;
@@ -33,13 +35,13 @@ pub use executed::id_hash;
 pub use logon::Logon;
 pub use market_status::{StatusRequest, StatusSubscriptions};
 pub use message::{CompIds, Outgoing, StoredMessage};
+pub use modification::{ChangedDetails, Modification};
 pub use orders::Orders;
 pub use parameters::Parameters;
 pub use rejection::Rejection;
 pub use reports::{ReportedOrders, Reporter, date_text, ord_status, time_in_force};
 pub use request::{
-    Decimal, Modification, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestIds,
-    RequestKind,
+    Decimal, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestIds, RequestKind,
 };
 pub use session::{Clocks, Output, Session, sequence_number, too_low};
 pub use store::{Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};

@@ -11,6 +11,9 @@ use crate::message::{ECHO_LENGTH_MAX, Outgoing};
 /// On the order entry port each update is a command, and all of one change must fit into the gateway's ring.
 const SUBSCRIPTIONS_MAX: usize = 500;
 
+/// The TradingSessionID (336) of the only trading session.
+pub(crate) const SESSION_ID: &str = "1";
+
 /// SubscriptionRequestType (263).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Action {
@@ -56,7 +59,7 @@ impl StatusRequest {
         let session = match message.get(tag::TRADING_SESSION_ID) {
             Some(_) => text(tag::TRADING_SESSION_ID)?,
             // Later versions of FIX define 1 as the day's session.
-            None => "1".to_owned(),
+            None => SESSION_ID.to_owned(),
         };
         Ok(StatusRequest {
             id: text(tag::TRAD_SES_REQ_ID)?,

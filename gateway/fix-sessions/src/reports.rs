@@ -319,7 +319,8 @@ fn write_terms(order: &Order, fields: &mut impl ReportFields) {
     if order.kind.is_limit() {
         fields.decimal(tag::PRICE, order.price);
     }
-    if order.kind.is_limit() || order.time_in_force != TimeInForce::Gtc {
+    // FIX reads a missing value as Day, which is harmless only for an order that executes at once.
+    if order.kind != OrderKind::Market || order.time_in_force != TimeInForce::Gtc {
         fields.char(tag::TIME_IN_FORCE, time_in_force(order.time_in_force));
     }
     if let Some(details) = &order.details {

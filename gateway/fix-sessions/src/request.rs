@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 
-use accounts::Order;
 use fix::{Message, Reject, RejectReason, msg_type, tag};
 use marketdata::Market;
 use protocol::command::{CustomerAccount, OrderDetails};
@@ -12,14 +11,17 @@ use protocol::{OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, Tim
 
 use crate::market_status::StatusRequest;
 use crate::message::{ECHO_LENGTH_MAX, Outgoing, echoed};
+use crate::modification::Modification;
 use crate::rejection::Rejection;
-use crate::reports::{PARTICIPATE_DONT_INITIATE, ord_type};
+use crate::reports::PARTICIPATE_DONT_INITIATE;
+use crate::unsupported_fields;
 
 /// A new order, a change or a mass cancel that is resent later than this is rejected: the market has moved on.
 const RESENT_AGE_S_MAX: u64 = 60;
 
 /// The tags that requests are read from. None is in a repeating group of these messages.
-const READ_TAGS: [u32; 16] = [
+const READ_TAGS: [u32; 17] = [
+    tag::ACCOUNT,
     tag::CL_ORD_ID,
     tag::EXEC_INST,
     tag::ORDER_ID,
@@ -36,18 +38,6 @@ const READ_TAGS: [u32; 16] = [
     tag::MASS_CANCEL_REQUEST_TYPE,
     tag::MASS_STATUS_REQ_TYPE,
     tag::EXPIRE_DATE,
-];
-
-/// Tags that would change how an order trades, ascending. Ignoring one would execute another order than the client meant.
-const UNSUPPORTED_TAGS: [(u32, &str); 8] = [
-    (110, "MinQty"),
-    (126, "ExpireTime"),
-    (168, "EffectiveTime"),
-    (210, "MaxShow"),
-    (211, "PegOffsetValue"),
-    (388, "DiscretionInst"),
-    (516, "OrderPercent"),
-    (847, "TargetStrategy"),
 ];
 
 /// A price or a quantity, in the form that REST reads.
@@ -80,6 +70,19 @@ impl RequestIds {
         )
     }
 
+    /// Checks that a cancel which names a customer's account does not reach the order of another customer.
+    pub fn check_customer(&self, order: Option<&accounts::Order>) -> Result<(), Rejection> {
+        let Some(own) = order.map(|order| order.details().customer_account) else { return Ok(()) };
+        if own.is_empty() || self.customer_account.is_empty() || own == self.customer_account {
+            return Ok(());
+        }
+        Err(Rejection::unsupported(format!("The order has another Account (1): {own}.")))
+    }
+
+    pub fn has_customer(&self) -> bool {
+        !self.customer_account.is_empty()
+    }
+
     pub fn is_cancel(&self) -> bool {
         self.msg_type == msg_type::ORDER_CANCEL_REQUEST
     }
@@ -87,46 +90,6 @@ impl RequestIds {
     pub fn is_mass_cancel(&self) -> bool {
         self.msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST
     }
-}
-
-/// What an OrderCancelReplaceRequest repeats of its order, and cannot change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Modification {
-    pub(crate) side: Side,
-    pub(crate) kind: OrderKind,
-    /// `None` if the request does not repeat it.
-    pub(crate) time_in_force: Option<TimeInForce>,
-    details: OrderDetails,
-    stop_price: Option<Price>,
-    iceberg: Option<Quantity>,
-}
-
-impl Modification {
-    /// Checks that only the price and the quantity differ from the order. That is `None` if it is unknown.
-    pub fn check(&self, order: Option<&Order>) -> Result<(), Rejection> {
-        let Some(order) = order else {
-            let is_plain = self.stop_price.is_none() && self.iceberg.is_none();
-            return if is_plain { Ok(()) } else { Err(Rejection::unknown_order()) };
-        };
-        let is_same = self.side == order.side
-            && ord_type(self.kind) == ord_type(order.kind)
-            && (self.kind != OrderKind::LimitMaker || order.kind == OrderKind::LimitMaker)
-            && self.details.short_sale == order.details().short_sale
-            && self.time_in_force.is_none_or(|stated| {
-                is_same_time_in_force(stated, order)
-                    && self.details.expire_date == order.details().expire_date
-            })
-            && self.stop_price.is_none_or(|it| it == order.stop_price)
-            && self.iceberg.is_none_or(|it| it == order.terms.iceberg);
-        let text =
-            "Only Price (44) and OrderQty (38) can change. Cancel the order and send a new one.";
-        if is_same { Ok(()) } else { Err(Rejection::unsupported(text)) }
-    }
-}
-
-fn is_same_time_in_force(stated: TimeInForce, order: &Order) -> bool {
-    let has_none = !order.kind.is_limit() && order.time_in_force == TimeInForce::Gtc;
-    stated == order.time_in_force || has_none && !stated.needs_trading_days()
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -188,7 +151,12 @@ pub enum RequestKind<'a> {
 impl RequestKind<'_> {
     /// Fits an order to what its instrument and the rules in force offer. Call it before the request is run.
     #[inline]
-    pub fn adapt(&mut self, market: &Market, rules_version: u32) {
+    pub fn adapt(&mut self, message: &Message<'_>, market: &Market, rules_version: u32) {
+        if matches!(self, RequestKind::New(_) | RequestKind::Modify(_))
+            && let Err(rejection) = unsupported_fields::check_currency(message, market)
+        {
+            *self = RequestKind::Rejected(rejection);
+        }
         let symbol = match self {
             RequestKind::New(NewOrder {
                 time_in_force: None | Some(TimeInForce::Gtc),
@@ -255,6 +223,12 @@ enum Invalid {
 impl From<Reject> for Invalid {
     fn from(reject: Reject) -> Invalid {
         Invalid::Form(reject)
+    }
+}
+
+impl From<Rejection> for Invalid {
+    fn from(rejection: Rejection) -> Invalid {
+        Invalid::Value(rejection)
     }
 }
 
@@ -373,7 +347,7 @@ fn side(code: u8) -> Result<Side, Invalid> {
     }
 }
 
-/// Reads Account (1). It does not change how an order trades, so one that reports cannot repeat is ignored.
+/// Reads Account (1). The result is empty if reports cannot repeat it.
 #[inline]
 fn customer_account(message: &Message<'_>) -> CustomerAccount {
     let Ok(Some(name)) = message.text(tag::ACCOUNT) else { return CustomerAccount::EMPTY };
@@ -401,6 +375,9 @@ fn details(
         None => 0,
     };
     let customer_account = customer_account(message);
+    if customer_account.is_empty() && message.get(tag::ACCOUNT).is_some() {
+        return unsupported("Account (1) must have at most 48 bytes, and no control characters.");
+    }
     let has_any = expire_date != 0 || short_sale != ShortSale::None || !customer_account.is_empty();
     Ok(has_any.then_some(OrderDetails { expire_date, short_sale, customer_account }))
 }
@@ -443,13 +420,7 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
     if time_in_force == TimeInForce::Fok && !kind.is_limit() {
         return unsupported("Fill or kill needs a limit price.");
     }
-    let is_sent = |tag| message.get(tag).is_some_and(|it| it != b"0");
-    // One pass shows that a usual order has none of them.
-    if message.fields.iter().any(|field| field.tag >= UNSUPPORTED_TAGS[0].0)
-        && let Some((tag, name)) = UNSUPPORTED_TAGS.into_iter().find(|it| is_sent(it.0))
-    {
-        return unsupported(format!("{name} ({tag}) is not supported."));
-    }
+    unsupported_fields::check_order(message)?;
     check_age(message)?;
     Ok((side, kind, time_in_force))
 }
@@ -514,7 +485,9 @@ fn new_order<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
 }
 
 fn cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
-    Ok(RequestKind::Cancel(order_ids(message)?))
+    let ids = order_ids(message)?;
+    unsupported_fields::check_instrument(message)?;
+    Ok(RequestKind::Cancel(ids))
 }
 
 fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
@@ -528,6 +501,9 @@ fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
     let iceberg = nonzero(message, tag::MAX_FLOOR)?;
     let iceberg = iceberg.map(|it| Quantity::parse(&it).unwrap_or(Quantity(u64::MAX)));
     let (side, kind, time_in_force) = order_terms(message)?;
+    if nonzero(message, tag::CASH_ORDER_QTY)?.is_some() {
+        return unsupported("CashOrderQty (152) cannot change an order. Send OrderQty (38) alone.");
+    }
     let details = details(message, time_in_force)?.unwrap_or(OrderDetails::NONE);
     let time_in_force = message.get(tag::TIME_IN_FORCE).map(|_| time_in_force);
     let repeated = Modification { side, kind, time_in_force, details, stop_price, iceberg };
@@ -554,6 +530,7 @@ fn mass_cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
         Some(b'3'..) => return unsupported("Side (54) must be 1 or 2."),
         code => code.map(side).transpose()?,
     };
+    unsupported_fields::check_instrument(message)?;
     check_age(message)?;
     Ok(RequestKind::MassCancel(symbol, side))
 }

@@ -12,7 +12,8 @@ use accounts::{Accounts, Order};
 use fix::{Message, msg_type, tag};
 use marketdata::Market;
 use protocol::command::{
-    CancelAllOrders, CancelNamedOrder, CancelOrder, MassCancel, ModifyOrder, OrderRequest,
+    CancelAllOrders, CancelNamedOrder, CancelOrder, MassCancel, ModifyOrder,
+    ModifyOrderWithDetails, OrderRequest,
 };
 use protocol::event::CommandBegan;
 use protocol::fix_session::{
@@ -387,7 +388,9 @@ impl Store {
         session.next_inbound = session.next_inbound.max(number.saturating_add(1));
         let request_type = match command.kind {
             CancelOrder::KIND | CancelNamedOrder::KIND => msg_type::ORDER_CANCEL_REQUEST,
-            ModifyOrder::KIND => msg_type::ORDER_CANCEL_REPLACE_REQUEST,
+            ModifyOrder::KIND | ModifyOrderWithDetails::KIND => {
+                msg_type::ORDER_CANCEL_REPLACE_REQUEST
+            }
             CancelAllOrders::KIND | MassCancel::KIND => msg_type::ORDER_MASS_CANCEL_REQUEST,
             _ => msg_type::NEW_ORDER_SINGLE,
         };

@@ -203,6 +203,33 @@ def test_a_stop_limit_order_is_a_stop_loss_limit_in_rest(client, market):
     assert order["type"] == "STOP_LOSS_LIMIT"
 
 
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [("SymbolSfx", "PR"), ("SecurityType", "OPT"), ("MinQty", QUANTITY), ("SettlType", 1), ("Currency", "EUR")],
+)
+def test_a_field_that_changes_the_meaning_is_rejected_by_name(client, market, order, name, value):
+    assert name in place(client, **{name: value})["Text"]
+    fields = dict(OrigClOrdID=order["ClOrdID"], OrderQty=QUANTITY, OrdType=OrdType.LIMIT, Price=PRICE)
+    request = client.request("OrderCancelReplaceRequest", **fields, **{name: value})
+    assert name in client.take("OrderCancelReject", ClOrdID=request)["Text"]
+    assert [Decimal(resting["origQty"]) for resting in market.open_orders()] == [4 * QUANTITY]
+
+
+def test_the_usual_values_of_those_fields_are_accepted(client, market):
+    place(client, SecurityType="CS", MinQty=0, SettlType=0, Currency="USD").expect(ExecType=ExecType.NEW)
+
+
+def test_another_account_keeps_the_place_in_the_queue_and_a_cancel_must_name_it(client, market, order):
+    place(client).expect(ExecType=ExecType.NEW)
+    fields = dict(OrigClOrdID=order["ClOrdID"], OrderQty=4 * QUANTITY, OrdType=OrdType.LIMIT, Price=PRICE)
+    change = client.request("OrderCancelReplaceRequest", Account="other", **fields)
+    client.take("ExecutionReport", ClOrdID=change).expect(ExecType=ExecType.REPLACED, Account="other")
+    market.buy()
+    client.take("ExecutionReport", ClOrdID=change, ExecType=ExecType.TRADE).expect(Account="other")
+    cancel = client.request("OrderCancelRequest", OrigClOrdID=change, OrderQty=4 * QUANTITY, Account="any")
+    assert "another Account" in client.take("OrderCancelReject", ClOrdID=cancel)["Text"]
+
+
 def test_a_rejected_order_is_reported_with_its_reason(client):
     report = place(client, price=PRICE + TICK_SIZE / 2)
     report.expect(ExecType=ExecType.REJECTED, OrdStatus=OrdStatus.REJECTED)

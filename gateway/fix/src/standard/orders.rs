@@ -7,7 +7,7 @@ use binance_api::endpoint::{Call, Endpoint};
 use binance_spot::session_request::{SessionRequest, Timing};
 use binance_spot::{CommandResult, Expect, OrderHandler, SPOT, readers};
 use fix::{Message, tag};
-use fix_sessions::{Orders, Rejection, Request, RequestIds, RequestKind, id_hash};
+use fix_sessions::{ChangedDetails, Orders, Rejection, Request, RequestIds, RequestKind, id_hash};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::limits::{ClientId, LimitScope};
@@ -87,6 +87,12 @@ pub(super) fn run(
             "A drop copy session cannot trade. Use the order entry port.",
         )),
         kind => endpoint_of(&kind, &ids, from).and_then(|endpoint| {
+            let changed = match &kind {
+                RequestKind::Modify(change) => {
+                    change.repeated.check(orders.of(&ids).as_deref(), core.state.rules_version)?
+                }
+                _ => None,
+            };
             let request = SessionRequest {
                 endpoint,
                 params: &to_params(kind.parameters()),
@@ -94,7 +100,7 @@ pub(super) fn run(
                 peer: shared.admitted.client.peer,
                 has_weight: false,
                 numbers: Some((connection.id.number, connection.received())),
-                check: &|built| check_modification(built, views),
+                check: &|built| check_modification(built, changed, views),
                 timing: Timing::Deadline(core.state.own_deadline()),
                 received_at: received_at.into_std(),
             };
@@ -145,11 +151,11 @@ fn endpoint_of(
         RequestKind::New(_) => SPOT.endpoint(Method::PlaceOrder),
         RequestKind::Cancel(_) => {
             orders.check_ids(ids)?;
+            ids.check_customer(orders.of(ids).as_deref())?;
             SPOT.endpoint(Method::CancelOrder)
         }
-        RequestKind::Modify(change) => {
+        RequestKind::Modify(_) => {
             orders.check_ids(ids)?;
-            change.repeated.check(orders.of(ids).as_deref())?;
             Some(&MODIFY)
         }
         RequestKind::MassCancel(symbol, side) => {
@@ -206,8 +212,12 @@ fn modify(state: &OrderState, call: &Call<'_>) -> CommandResult {
     Ok((command.into(), Expect::Amend))
 }
 
-/// Compares a modification with the order that it names.
-fn check_modification(built: (Command, Expect), views: &Views) -> CommandResult {
+/// Compares a modification with the order that it names, and adds what else it has `changed`.
+fn check_modification(
+    built: (Command, Expect),
+    changed: Option<ChangedDetails>,
+    views: &Views,
+) -> CommandResult {
     let Command::ModifyOrder(command) = &built.0 else { return Ok(built) };
     let (ModifyOrder { account, instrument, order, client_order_id, .. }, accounts) =
         (*command, &views.accounts);
@@ -221,7 +231,7 @@ fn check_modification(built: (Command, Expect), views: &Views) -> CommandResult 
         return Err(ApiError::new(-2010, "Duplicate order sent. ClOrdID (11) must be new."));
     }
     let expect = Expect::of_modification(known.is_some_and(|order| is_reduction(command, &order)));
-    Ok((built.0, expect))
+    Ok((changed.map_or((*command).into(), |changed| changed.command(*command).into()), expect))
 }
 
 fn cancel_everything(_: &OrderState, call: &Call<'_>) -> CommandResult {

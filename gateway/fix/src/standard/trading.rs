@@ -147,7 +147,7 @@ impl TradingSession {
             self.flush(core, true);
             return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
-        request.kind.adapt(&core.state.market, core.state.rules_version);
+        request.kind.adapt(message, &core.state.market, core.state.rules_version);
         let ids = ids_of(message);
         let obstacle = if state.recent.is_in_flight(ids) {
             state.has_waiting_message = true;
@@ -188,7 +188,7 @@ impl TradingSession {
         let mut state = self.shared().lock();
         let request = state.connection.handle_message(message, clocks(core, received_at));
         let fault = request.and_then(|mut request| {
-            request.kind.adapt(&core.state.market, core.state.rules_version);
+            request.kind.adapt(message, &core.state.market, core.state.rules_version);
             let views = &view_core.views;
             let account = state.connection.account;
             let orders = connections.store.orders(account, &views.accounts, &views.market);

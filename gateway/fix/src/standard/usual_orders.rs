@@ -39,9 +39,19 @@ pub(super) fn try_send(
         RequestKind::New(order) => {
             (order.symbol, TypedFields::NewOrder(new_order(order)?, order.details))
         }
-        RequestKind::Cancel(ids) => (ids.symbol, TypedFields::Cancel(cancel(ids, orders)?)),
+        RequestKind::Cancel(ids) => {
+            if request.ids.has_customer() {
+                let order = orders.named(ids.order, &mut state.open_orders)?;
+                request.ids.check_customer(Some(order)).ok()?;
+            }
+            (ids.symbol, TypedFields::Cancel(cancel(ids, orders)?))
+        }
         RequestKind::Modify(change) => {
-            (change.ids.symbol, modify(change, orders, &mut state.open_orders)?)
+            let order = orders.named(change.ids.order, &mut state.open_orders)?;
+            if change.repeated.check(Some(order), core.state.rules_version) != Ok(None) {
+                return None;
+            }
+            (change.ids.symbol, modify(change, order)?)
         }
         _ => return None,
     };
@@ -72,6 +82,16 @@ impl<'a> AccountOrders<'a> {
     fn open(self, id: u64) -> Option<&'a Order> {
         let order = self.accounts.order(OrderId(id));
         order.filter(|order| order.account == self.account && order.is_open())
+    }
+
+    /// Returns `None` also if the two ids of the reference may be those of different orders.
+    fn named(self, reference: OrderReference<'_>, by_name: &mut OpenOrders) -> Option<&'a Order> {
+        match reference {
+            OrderReference::Id(id, name) => self
+                .open(id)
+                .filter(|order| name.is_none_or(|name| order.client_order_id.as_bytes() == name)),
+            OrderReference::Name(name) => by_name.find(name, self.accounts),
+        }
     }
 }
 
@@ -119,26 +139,15 @@ fn cancel(ids: &OrderIds<'_>, orders: AccountOrders<'_>) -> Option<CancelFields>
     Some(fields)
 }
 
-fn modify(
-    change: &OrderChange<'_>,
-    orders: AccountOrders<'_>,
-    open_orders: &mut OpenOrders,
-) -> Option<TypedFields> {
-    let (order, id, name) = match change.ids.order {
-        OrderReference::Id(id, name) => {
-            let has_name =
-                |order: &&Order| name.is_none_or(|name| order.client_order_id.as_bytes() == name);
-            (orders.open(id).filter(has_name)?, OrderId(id), ClientOrderId::EMPTY)
-        }
-        OrderReference::Name(name) => {
-            (open_orders.find(name, orders.accounts)?, OrderId::NONE, parse_client_order_id(name)?)
-        }
+fn modify(change: &OrderChange<'_>, order: &Order) -> Option<TypedFields> {
+    let (id, name) = match change.ids.order {
+        OrderReference::Id(id, _) => (OrderId(id), ClientOrderId::EMPTY),
+        OrderReference::Name(name) => (OrderId::NONE, parse_client_order_id(name)?),
     };
-    change.repeated.check(Some(order)).ok()?;
     let new_name = parse_client_order_id(change.ids.client_order_id)?;
     let command = ModifyOrder {
         envelope: Envelope::INTERNAL,
-        account: orders.account,
+        account: order.account,
         instrument: order.instrument,
         order: id,
         client_order_id: name,
