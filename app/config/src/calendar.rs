@@ -1,9 +1,9 @@
 //! Trading calendars: their parsing from the file, and their text in a plan.
 
 use gateway_core::calendar::{
-    DATE_ALLOWED, DAYS_ALLOWED, LOCAL_TIME_ALLOWED, Schedule, ZONE_ALLOWED, calendar_of, days_text,
-    parse_date, parse_days, parse_status, parse_time, set_closures, set_zone, settable_words,
-    time_text,
+    DATE_ALLOWED, DAYS_ALLOWED, HOLIDAY_RULES_ALLOWED, LOCAL_TIME_ALLOWED, Schedule, ZONE_ALLOWED,
+    calendar_of, days_text, parse_date, parse_days, parse_holiday_rules, parse_status, parse_time,
+    set_closures, set_zone, settable_words, time_text,
 };
 use gateway_core::exchange_info::shape::{Kind, decimal_text};
 use protocol::calendar::{Closure, TradingCalendar};
@@ -23,6 +23,7 @@ pub(crate) fn read(item: &Item<'_, '_>) -> Result<Schedule> {
     };
     let list = section.take("entries");
     let zone = section.take("time_zone");
+    let holiday_rules = section.take("holiday_rules");
     let holidays = section.take("holidays");
     let early_closes = section.take("early_closes");
     let trading_days = section.take("trading_days");
@@ -49,7 +50,13 @@ pub(crate) fn read(item: &Item<'_, '_>) -> Result<Schedule> {
             closures.push(early_close(close.section()?)?);
         }
     }
-    set_closures(&mut calendar, closures)
+    let has_nyse_holidays = match holiday_rules {
+        Some(name) => {
+            name.noted(|name| parsed(name, HOLIDAY_RULES_ALLOWED, parse_holiday_rules))?
+        }
+        None => false,
+    };
+    set_closures(&mut calendar, closures, has_nyse_holidays)
         .map_err(|why| item.error(format!("`{}`: {why}", item.path), ""))?;
     let mut schedule = Schedule::of(Some(&calendar), None);
     if let Some(flag) = trading_days {
@@ -112,6 +119,9 @@ fn parts(Schedule { calendar, has_trading_days, price_limit }: &Schedule) -> Vec
     }
     if !calendar.zone.is_empty() {
         parts.push(format!("in {}", calendar.zone));
+    }
+    if calendar.has_nyse_holidays() {
+        parts.push("NYSE holidays".to_owned());
     }
     for Closure { day, second } in calendar.used_closures() {
         parts.push(match second {

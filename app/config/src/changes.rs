@@ -351,6 +351,9 @@ fn calendar_checksum(Schedule { calendar, has_trading_days, price_limit }: &Sche
         for closure in calendar.used_closures() {
             numbers.extend([u128::from(closure.day), closure.second.into()]);
         }
+        if calendar.has_nyse_holidays() {
+            numbers.push(hash_bytes(b"NYSE", 0).into());
+        }
     }
     if *has_trading_days {
         numbers.push((*price_limit).into());

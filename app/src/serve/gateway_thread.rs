@@ -467,7 +467,7 @@ impl GatewayThread {
         self.next_holiday_check += Duration::from_hours(24);
         if let Some(gateway) = self.gateway.upgrade() {
             let core = gateway.views();
-            trading_hours::warn_of_last_holiday(&core.views, core.now());
+            trading_hours::warn_of_missing_holidays(&core.views, core.now());
         }
     }
 

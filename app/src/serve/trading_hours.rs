@@ -2,6 +2,7 @@
 
 use gateway_core::calendar::{next_opening, opening_text};
 use gateway_core::state::views::Views;
+use protocol::calendar::TradingCalendar;
 use protocol::date::day_text;
 use protocol::{InstrumentStatus, Stamp};
 use tracing::warn;
@@ -12,6 +13,7 @@ use crate::which_exchange::data_flag;
 
 /// The warning begins this many days before the last holiday of a calendar.
 const HOLIDAY_NOTICE_DAYS: u32 = 60;
+const YEAR_DAYS: u32 = 366;
 
 pub(super) fn announce(start: &Startup<'_>, views: &Views, now: Stamp) {
     announce_opening(start, views, now);
@@ -31,24 +33,32 @@ pub(super) fn announce(start: &Startup<'_>, views: &Views, now: Stamp) {
     }
 }
 
-pub(super) fn warn_of_last_holiday(views: &Views, now: Stamp) {
-    let ending = views
-        .market
-        .instruments()
-        .filter(|instrument| !instrument.is_delisted)
-        .filter_map(|instrument| {
-            let calendar = views.controls.calendar(instrument.id);
-            let last = calendar.used_closures().iter().rfind(|closure| closure.second == 0)?.day;
-            let is_near = u32::from(last) < calendar.local_date(now) + HOLIDAY_NOTICE_DAYS;
-            is_near.then_some((last, instrument.symbol()))
-        });
-    if let Some((last, symbol)) = ending.min() {
-        warn!(
-            "the calendar of {symbol} lists no holiday after {}, so the market will open on later ones: add them \
-             to `holidays`",
-            day_text(last.into())
-        );
+/// Warns if a calendar lists holidays, but not those of the present time.
+pub(super) fn warn_of_missing_holidays(views: &Views, now: Stamp) {
+    for instrument in views.market.instruments().filter(|instrument| !instrument.is_delisted) {
+        if let Some(time) = time_without_holidays(views.controls.calendar(instrument.id), now) {
+            let symbol = instrument.symbol();
+            warn!(
+                "the calendar of {symbol} lists no holiday {time}, so the market opens on them: add them to \
+                 `holidays`, or for New York set holiday_rules = \"NYSE\""
+            );
+            return;
+        }
     }
+}
+
+fn time_without_holidays(calendar: &TradingCalendar, now: Stamp) -> Option<String> {
+    if calendar.has_nyse_holidays() {
+        return None;
+    }
+    let mut holidays = calendar.used_closures().iter().filter(|closure| closure.second == 0);
+    let first = holidays.next()?.day;
+    let last = holidays.next_back().map_or(first, |closure| closure.day);
+    let today = calendar.local_date(now);
+    if u32::from(last) < today + HOLIDAY_NOTICE_DAYS {
+        return Some(format!("after {}", day_text(last.into())));
+    }
+    (today + YEAR_DAYS < first.into()).then(|| format!("before {}", day_text(first.into())))
 }
 
 fn announce_opening(start: &Startup<'_>, views: &Views, now: Stamp) {

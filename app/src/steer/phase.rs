@@ -60,7 +60,11 @@ pub fn phase(args: &Phase, out: &mut dyn Write) -> Result<()> {
             chosen.retain(|instrument| instrument["status"] == "HALT");
             ensure!(!chosen.is_empty(), "none of these symbols is halted");
             for instrument in &chosen {
-                send(&client, "DELETE", instrument, "halt", &Value::Null)?;
+                if has_days(instrument) {
+                    send(&client, "DELETE", instrument, "halt", &Value::Null)?;
+                } else {
+                    set_status(&client, instrument, InstrumentStatus::Trading, false)?;
+                }
             }
         }
         Change::Status(status) => {
@@ -89,7 +93,8 @@ fn choose(client: &AdminClient, symbols: &[String]) -> Result<Vec<Value>> {
         let scheduled = Vec::from_iter(all.iter().filter(is_scheduled).cloned());
         ensure!(
             !scheduled.is_empty(),
-            "no listed symbol has a calendar: name the symbols after the status"
+            "no listed symbol has a calendar: name the symbols after the status, such as {}",
+            all.first().map_or("", symbol_of)
         );
         return Ok(scheduled);
     }
@@ -114,8 +119,8 @@ fn set_status(
     let (field, is_set) = match status {
         _ if day.is_null() => ("status", instrument["status"] == name),
         InstrumentStatus::Halt => ("status", day["isHalted"] == true),
-        InstrumentStatus::Trading if !keeps_halt => ("status", instrument["status"] == name),
-        _ => ("phase", day["phase"] == name),
+        _ if keeps_halt && day["isHalted"] == true => ("phase", day["phase"] == name),
+        _ => ("status", instrument["status"] == name),
     };
     if is_set {
         return Ok(());
@@ -139,9 +144,14 @@ fn end_day(client: &AdminClient, symbol: Option<&str>, out: &mut dyn Write) -> R
     let ended = client.request("POST", "end-of-day", &json!({ "symbol": symbol }))?;
     let [date, next] = ["date", "nextDate"].map(|name| ended[name].as_str().unwrap_or_default());
     let whose = symbol.map(|symbol| format!(" of {symbol}")).unwrap_or_default();
+    let what = if ended["hadBegun"] == false {
+        "had not begun, and has ended without trading"
+    } else {
+        "has ended"
+    };
     Ok(writeln!(
         out,
-        "the trading day {date}{whose} has ended. The next is {next}; `outcry phase trading` opens it now"
+        "the trading day {date}{whose} {what}. The next is {next}; `outcry phase trading` opens it now"
     )?)
 }
 

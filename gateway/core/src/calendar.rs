@@ -18,10 +18,13 @@ pub const DAYS_ALLOWED: &str =
 pub const TIME_ALLOWED: &str = "a time of day in UTC from 00:00:00 to 23:59:59";
 pub const LOCAL_TIME_ALLOWED: &str = "a time of day from 00:00:00 to 23:59:59";
 pub const DATE_ALLOWED: &str = "a date such as \"2027-12-24\"";
+pub const HOLIDAY_RULES_ALLOWED: &str = "\"NYSE\" or \"NONE\"";
 pub const ZONE_ALLOWED: &str = "an IANA time zone such as \"America/New_York\"";
 
 /// A calendar has its zone's offsets from 2010 on. The date is fixed, so that every start computes the same calendar.
 const OFFSETS_FROM: Timestamp = Timestamp::constant(1_262_304_000, 0);
+/// A replay that begins before 2050 has at least 15 years of those offsets.
+const OFFSETS_COVERED_UNTIL: Timestamp = Timestamp::constant(2_524_608_000, 0);
 const DAY_S: u64 = 86_400;
 
 const DAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
@@ -135,20 +138,35 @@ pub fn set_zone(calendar: &mut TradingCalendar, name: &str) -> Result<(), String
     if zone.iana_name() == Some("UTC") {
         return Ok(());
     }
-    let minutes = |offset: Offset| (offset.seconds() / 60) as i16;
     calendar.zone = ZoneName::new(zone.iana_name().unwrap_or(name)).map_err(|_| unknown())?;
-    calendar.offsets[0].minutes = minutes(zone.to_offset(OFFSETS_FROM));
-    for (offset, change) in calendar.offsets[1..].iter_mut().zip(zone.following(OFFSETS_FROM)) {
+    set_offsets(calendar, &zone, OFFSETS_FROM);
+    Ok(())
+}
+
+fn set_offsets(calendar: &mut TradingCalendar, zone: &TimeZone, first: Timestamp) {
+    let minutes = |offset: Offset| (offset.seconds() / 60) as i16;
+    calendar.offsets = TradingCalendar::NONE.offsets;
+    calendar.offsets[0].minutes = minutes(zone.to_offset(first));
+    for (offset, change) in calendar.offsets[1..].iter_mut().zip(zone.following(first)) {
         let Ok(from) = u32::try_from(change.timestamp().as_second()) else { break };
         *offset = UtcOffset { from, minutes: minutes(change.offset()) };
     }
-    Ok(())
+}
+
+/// Parses the name of a set of holiday rules. Returns whether they are New York's.
+pub fn parse_holiday_rules(text: &str) -> Option<bool> {
+    match text.to_ascii_uppercase().as_str() {
+        "NYSE" => Some(true),
+        "NONE" => Some(false),
+        _ => None,
+    }
 }
 
 /// Gives a calendar its holidays and early closes. Its entries must be set.
 pub fn set_closures(
     calendar: &mut TradingCalendar,
     mut closures: Vec<Closure>,
+    has_nyse_holidays: bool,
 ) -> Result<(), String> {
     closures.sort_by_key(|closure| closure.day);
     if let Some(pair) = closures.windows(2).find(|pair| pair[0].day == pair[1].day) {
@@ -157,11 +175,17 @@ pub fn set_closures(
     for closure in closures.iter().filter(|closure| closure.second != 0) {
         check_early_close(calendar, closure)?;
     }
-    let too_many = format!(
-        "{} holidays and early closes are more than {CLOSURES_MAX}: remove past ones",
-        closures.len()
-    );
-    calendar.closures.get_mut(..closures.len()).ok_or(too_many)?.copy_from_slice(&closures);
+    let count = closures.len();
+    let room = CLOSURES_MAX - usize::from(has_nyse_holidays);
+    if count > room {
+        return Err(format!(
+            "{count} holidays and early closes are more than {room}: remove past ones"
+        ));
+    }
+    calendar.closures[..count].copy_from_slice(&closures);
+    if has_nyse_holidays {
+        *calendar = calendar.with_nyse_holidays();
+    }
     Ok(())
 }
 
@@ -219,12 +243,22 @@ impl Schedule {
     /// entries do not count.
     pub fn enters_phase(&self, status: InstrumentStatus, old: &Schedule) -> bool {
         if self.has_trading_days && old.has_trading_days {
-            return true;
+            return self.calendar != old.calendar;
         }
         let is_open =
             matches!(status, InstrumentStatus::Trading | InstrumentStatus::VolatilityAuction);
         self.calendar.has_status(InstrumentStatus::Trading)
             && (is_open || old.calendar.has_status(status))
+    }
+
+    /// Gives the calendar its zone's offsets from this time on, if the usual ones do not cover it.
+    pub fn cover_time(&mut self, time: Stamp) {
+        let time = Timestamp::constant((time.0 / SECOND_NS).cast_signed(), 0);
+        if !(OFFSETS_FROM..OFFSETS_COVERED_UNTIL).contains(&time)
+            && let Ok(zone) = TimeZone::get(self.calendar.zone.as_str())
+        {
+            set_offsets(&mut self.calendar, &zone, time);
+        }
     }
 
     pub fn command(&self, symbol: Symbol, enters_phase: bool) -> Command {
@@ -279,8 +313,8 @@ pub fn opening_text(
     let opening = next_opening(calendar, day, now)?;
     let offset_s = i64::from(calendar.offset_minutes_at(opening)) * 60;
     let local = (opening.0 / SECOND_NS).saturating_add_signed(offset_s);
-    // 1970 began on a Thursday.
-    let weekday = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"][(local / DAY_S % 7) as usize];
+    let weekday =
+        ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"][date::weekday(local / DAY_S) as usize];
     let day = date::day_text(local / DAY_S);
     let time = time_text((local % DAY_S) as u32);
     let time = time.strip_suffix(":00").unwrap_or(&time);
@@ -375,7 +409,7 @@ mod tests {
     fn the_opening_is_shown_in_local_time_and_skips_a_holiday() {
         let mut calendar = weekdays_in("america/new_york");
         let holiday = parse_date("2027-01-01").unwrap();
-        set_closures(&mut calendar, vec![Closure { day: holiday, second: 0 }]).unwrap();
+        set_closures(&mut calendar, vec![Closure { day: holiday, second: 0 }], false).unwrap();
         let noon = Stamp((u64::from(holiday) * DAY_S + 12 * 3_600) * SECOND_NS);
         let text = opening_text(&calendar, None, noon).unwrap();
         assert_eq!(text, "Mon 2027-01-04 09:30 America/New_York, in 3 d 2 h");
@@ -396,7 +430,7 @@ mod tests {
             (vec![closure("2027-11-26", "13:00"), closure("2027-11-26", "00:00")], "twice"),
             (Vec::from_iter((1..200).map(|day| Closure { day, second: 0 })), "more than 192"),
         ] {
-            let error = set_closures(&mut calendar, closures).unwrap_err();
+            let error = set_closures(&mut calendar, closures, false).unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
     }

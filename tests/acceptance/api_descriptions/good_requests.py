@@ -239,6 +239,7 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSetStatus": [{"status": "TRADING"}, {"status": "HALT"}],
         "adminSetRules": [{"bidLimitMultUp": "1.5"}],
         "adminSetCalendar": [{"entries": [{"days": "mon-fri", "time": "09:00:00", "status": "TRADING"}]}],
+        "adminSetLastClose": [{"price": "100.5"}],
         "adminSetPhase": [{"phase": "TRADING"}, {"phase": "CLOSING_AUCTION"}],
         "adminEndDay": [{}],
         "adminPutFault": [HARMLESS_FAULT],
@@ -272,7 +273,7 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
     if "/lanes/" in operation.path:
         there["name"] = name
         change("POST", "lanes", {"name": name, "record": True})
-    if operation.path.endswith(("/phase", "/halt", "/end-of-day")):
+    if operation.path.endswith(("/phase", "/halt", "/close", "/end-of-day")):
         closes = [{"days": "mon-sun", "time": "23:59:59", "status": "CLOSED"}]
         calendar = {"entries": [{"days": "mon-sun", "time": "00:00:00", "status": "TRADING"}, *closes]}
         # Only the first of these requests changes something.

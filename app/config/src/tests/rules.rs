@@ -234,7 +234,7 @@ fn the_stock_exchange_starts_from_its_file_and_then_needs_no_change() {
     assert_eq!(exchange.state.instruments.len(), 100);
     assert!(exchange.plan(STOCKS).unwrap().is_empty());
 
-    let with_holiday = STOCKS.replace("\"2027-12-24\",", "\"2027-12-24\", \"2027-12-31\",");
+    let with_holiday = STOCKS.replace("# holidays =", "holidays =");
     assert_eq!(exchange.plan(&with_holiday).unwrap().commands().count(), 100);
 }
 

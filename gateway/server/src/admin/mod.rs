@@ -206,6 +206,7 @@ impl Admin<'_> {
             ("PUT", ["instruments", symbol, "status"]) => self.set_status(symbol).await,
             ("PUT", ["instruments", symbol, "phase"]) => self.set_phase(symbol).await,
             ("DELETE", ["instruments", symbol, "halt"]) => self.lift_halt(symbol).await,
+            ("PUT", ["instruments", symbol, "close"]) => self.set_last_close(symbol).await,
             ("POST", ["end-of-day"]) => self.end_day().await,
             ("GET", ["instruments", symbol, "rules"]) => self.rules(symbol),
             ("PUT", ["instruments", symbol, "rules"]) => self.set_rules(symbol).await,

@@ -1,8 +1,9 @@
 //! Admin routes for an instrument's execution rules, reference price, volatility band and calendar.
 
 use gateway_core::calendar::{
-    DATE_ALLOWED, DAYS_ALLOWED, LOCAL_TIME_ALLOWED, Schedule, calendar_of, days_text, parse_date,
-    parse_days, parse_status, parse_time, set_closures, set_zone, settable_words, time_text,
+    DATE_ALLOWED, DAYS_ALLOWED, HOLIDAY_RULES_ALLOWED, LOCAL_TIME_ALLOWED, Schedule, calendar_of,
+    days_text, parse_date, parse_days, parse_holiday_rules, parse_status, parse_time, set_closures,
+    set_zone, settable_words, time_text,
 };
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
@@ -10,7 +11,7 @@ use gateway_core::json::Json;
 use protocol::calendar::{Closure, TradingCalendar};
 use protocol::command::{Calendar, CalendarEntry, SetTradingRules, TradingRules};
 use protocol::date::day_text;
-use protocol::rules::{RULES_STOCK_EXCHANGE, RULES_TRADING_DAYS};
+use protocol::rules::{RULES_STOCK_EXCHANGE, RULES_STOCK_OPERATIONS, RULES_TRADING_DAYS};
 use protocol::{Command, Envelope, Price};
 use serde::Deserialize;
 
@@ -92,7 +93,8 @@ struct NewCalendar {
     holidays: Vec<String>,
     #[serde(default)]
     early_closes: Vec<NewEarlyClose>,
-    /// These two keep their values if they are omitted, because a program may not know them.
+    /// These three keep their values if they are omitted, because a program may not know them.
+    holiday_rules: Option<String>,
     trading_days: Option<bool>,
     daily_price_limit: Option<String>,
 }
@@ -114,7 +116,7 @@ struct NewEntry {
 
 impl NewCalendar {
     fn schedule(&self, current: &Schedule) -> Result<Schedule, ApiError> {
-        let calendar = self.calendar()?;
+        let calendar = self.calendar(&current.calendar)?;
         let has_trading_days =
             self.trading_days.unwrap_or(current.has_trading_days && calendar.has_day_ends());
         let price_limit = match &self.daily_price_limit {
@@ -127,13 +129,19 @@ impl NewCalendar {
         Ok(schedule)
     }
 
-    fn calendar(&self) -> Result<TradingCalendar, ApiError> {
+    fn calendar(&self, current: &TradingCalendar) -> Result<TradingCalendar, ApiError> {
         let mut calendar = TradingCalendar::weekly_in_utc(self.entries()?);
         if let Some(name) = &self.time_zone {
             set_zone(&mut calendar, name)
                 .map_err(|why| rejection(400, format!("timeZone: {why}")))?;
         }
-        set_closures(&mut calendar, self.closures()?).map_err(|why| rejection(400, why))?;
+        let has_nyse_holidays = match &self.holiday_rules {
+            Some(name) => parse_holiday_rules(name)
+                .ok_or_else(|| rejection(400, format!("holidayRules: {HOLIDAY_RULES_ALLOWED}")))?,
+            None => current.has_nyse_holidays() && !self.entries.is_empty(),
+        };
+        set_closures(&mut calendar, self.closures()?, has_nyse_holidays)
+            .map_err(|why| rejection(400, why))?;
         if self.entries.is_empty() && calendar != TradingCalendar::NONE {
             return Err(rejection(
                 400,
@@ -227,6 +235,9 @@ impl Admin<'_> {
         let enters_phase = wanted.enters_phase(instrument.definition.status, &current);
         let rules = core.views.controls.rules_version;
         let too_new = |what| rejection(409, format!("{what}: upgrade all nodes first"));
+        if wanted.calendar.has_nyse_holidays() && rules < RULES_STOCK_OPERATIONS {
+            return Err(too_new("holiday rules need outcry 0.10"));
+        }
         match wanted.command(instrument.definition.symbol, enters_phase) {
             Command::SetTradingDays(_) if rules < RULES_TRADING_DAYS => {
                 Err(too_new("trading days need outcry 0.9"))
@@ -249,6 +260,9 @@ fn write_calendar(json: &mut Json, calendar: &TradingCalendar) {
     });
     if !calendar.zone.is_empty() {
         json.text_field("timeZone", calendar.zone.as_str());
+    }
+    if calendar.has_nyse_holidays() {
+        json.text_field("holidayRules", "NYSE");
     }
     let closures = calendar.used_closures();
     if closures.is_empty() {

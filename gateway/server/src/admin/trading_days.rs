@@ -1,14 +1,16 @@
-//! Admin routes for instruments that have trading days: the phase, the end of a halt, and the end of the day.
+//! Admin routes for instruments that have trading days: the phase, the end of a halt, the last close, and the end of
+//! the day.
 
 use gateway_core::calendar::{DATE_ALLOWED, parse_date, parse_status, settable_words};
 use gateway_core::error::ApiError;
 use protocol::date::day_text;
 use protocol::instrument::Symbol;
-use protocol::trading_day::{EndTradingDay, LiftHalt, SetPhase};
-use protocol::{Envelope, InstrumentStatus};
+use protocol::rules::RULES_STOCK_OPERATIONS;
+use protocol::trading_day::{EndTradingDay, LiftHalt, SetLastClose, SetPhase};
+use protocol::{Envelope, InstrumentStatus, Price};
 use serde::Deserialize;
 
-use super::request::{Admin, AdminResult, find_instrument, object, rejection};
+use super::request::{Admin, AdminResult, decimal, find_instrument, object, rejection};
 
 const ADVICE: &str = "set trading_days = true in the calendar";
 
@@ -16,6 +18,12 @@ const ADVICE: &str = "set trading_days = true in the calendar";
 #[serde(deny_unknown_fields)]
 struct NewPhase {
     phase: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewClose {
+    price: String,
 }
 
 #[derive(Deserialize)]
@@ -42,6 +50,19 @@ impl Admin<'_> {
         self.execute(LiftHalt { envelope: Envelope::INTERNAL, symbol }).await
     }
 
+    pub(super) async fn set_last_close(&self, symbol: &str) -> AdminResult {
+        let requested: NewClose = self.read()?;
+        let price = Price(decimal("price", &requested.price)?);
+        if price.is_zero() {
+            return Err(rejection(400, "price: must be above 0"));
+        }
+        let (symbol, _) = self.trading_date(Some(symbol))?;
+        if self.core()?.views.controls.rules_version < RULES_STOCK_OPERATIONS {
+            return Err(rejection(409, "this needs outcry 0.10: upgrade all nodes first"));
+        }
+        self.execute(SetLastClose { envelope: Envelope::INTERNAL, symbol, price }).await
+    }
+
     pub(super) async fn end_day(&self) -> AdminResult {
         let requested: EndOfDay = self.read()?;
         let (symbol, mut date) = self.trading_date(requested.symbol.as_deref())?;
@@ -50,12 +71,26 @@ impl Admin<'_> {
                 .ok_or_else(|| rejection(400, format!("date: {DATE_ALLOWED}")))?
                 .into();
         }
+        let had_begun = self.has_begun(symbol, date)?;
         self.execute(EndTradingDay { envelope: Envelope::INTERNAL, symbol, date }).await?;
         let (_, next) = self.trading_date(requested.symbol.as_deref())?;
         Ok(object(|json| {
             json.text_field("date", &day_text(date.into()));
             json.text_field("nextDate", &day_text(next.into()));
+            json.flag_field("hadBegun", had_begun);
         }))
+    }
+
+    /// Whether this symbol has accepted orders on this date. An empty symbol stands for any.
+    fn has_begun(&self, symbol: Symbol, date: u32) -> Result<bool, ApiError> {
+        let core = self.core()?;
+        let all = core.views.market.instruments();
+        let chosen =
+            all.filter(|instrument| symbol.is_empty() || instrument.definition.symbol == symbol);
+        let has_begun = chosen
+            .filter_map(|instrument| instrument.day)
+            .any(|day| day.date == date && day.has_opened);
+        Ok(has_begun)
     }
 
     /// Returns a symbol and its trading date. Without a symbol, it returns an empty one and the earliest date.

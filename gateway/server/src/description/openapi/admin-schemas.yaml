@@ -530,6 +530,7 @@
         earlyCloses:
           type: array
           items: { type: object, required: [date, time], properties: { date: { type: string }, time: { type: string } } }
+        holidayRules: { enum: [NYSE, NONE], description: Stays as it is if it is left out }
         tradingDays: { type: boolean, description: Stays as it is if it is left out }
         dailyPriceLimit: { $ref: "#/components/schemas/Decimal" }
     NewPhase:
@@ -537,6 +538,11 @@
       required: [phase]
       properties:
         phase: { enum: [OPENING_AUCTION, TRADING, CLOSING_AUCTION, CLOSED, BREAK, CANCEL_ONLY] }
+    NewClose:
+      type: object
+      required: [price]
+      properties:
+        price: { $ref: "#/components/schemas/Price" }
     EndOfDay:
       description: With `date`, a repeated request cannot end a second day.
       type: object
@@ -549,6 +555,7 @@
       properties:
         date: { $ref: "#/components/schemas/Date" }
         nextDate: { $ref: "#/components/schemas/Date" }
+        hadBegun: { type: boolean, description: False if the market had not opened on that date }
     CalendarEntry:
       description: "`days` takes `mon` to `sun`, ranges and lists; `time` is in the calendar's time zone."
       type: object

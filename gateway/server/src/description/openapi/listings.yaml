@@ -33,6 +33,24 @@
         "409": { $ref: "#/components/responses/Conflict" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/instruments/{symbol}/close:
+    put:
+      operationId: adminSetLastClose
+      tags: [Admin]
+      summary: Sets the last close of a symbol with trading days, as after a split
+      security: [{ Token: [] }]
+      parameters:
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewClose" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
   /admin/v1/end-of-day:
     post:
       operationId: adminEndDay
