@@ -1,5 +1,6 @@
 //! An `[[instrument]]` table, which defines one spot symbol or several alike.
 
+use engine::INSTRUMENTS_MAX;
 use gateway_core::calendar::Schedule;
 use protocol::InstrumentDefinition;
 use protocol::command::TradingRules;
@@ -56,6 +57,25 @@ impl Instrument {
             source,
         }
     }
+}
+
+/// An instrument takes kilobytes, so too many must be rejected before they are read.
+pub(crate) fn check_count<'r, 'd>(
+    tables: &[Section<'r, 'd>],
+    defaults: &Section<'r, 'd>,
+) -> Result<()> {
+    let mut count = 0;
+    for table in tables {
+        count += match table.with_defaults(defaults).take("symbols") {
+            Some(list) => list.list("a list of symbols")?.len(),
+            None => 1,
+        };
+        if count > INSTRUMENTS_MAX {
+            let what = format!("this table brings the number of instruments to {count}");
+            return Err(table.error(what, "at most 65,536 instruments, and as many assets"));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the table's instruments, each with the value that names it.

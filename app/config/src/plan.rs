@@ -10,7 +10,7 @@ use super::rules::{risk_text, rules_fields};
 use super::source::{ConfigError, Source};
 use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
 use super::{Account, Config, calendar, history, names};
-use engine::{Engine, RULES_VERSION};
+use engine::RULES_VERSION;
 use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::shape::{
     CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
@@ -71,14 +71,6 @@ impl Plan {
         text
     }
 
-    /// Errors: the log is new, and the engine would reject a command.
-    fn checked(self) -> Result<Plan, PlanError> {
-        if self.is_new {
-            self.dry_run(&mut Engine::new())?;
-        }
-        Ok(self)
-    }
-
     /// The commands after genesis.
     pub fn commands(&self) -> impl Iterator<Item = &Command> {
         self.steps.iter().map(|step| &step.command)
@@ -122,7 +114,7 @@ impl std::error::Error for PlanError {}
 /// Compares the configuration with the state.
 pub fn plan(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
     check_names(&[&config.venue], state)?;
-    compare(config, &[], state, sealer)?.checked()
+    compare(config, &[], state, sealer)?.checked(state)
 }
 
 /// Like [`plan`], for a configuration on top of the demo's. The demo's contracts and deposits come last, because
@@ -152,7 +144,7 @@ pub fn plan_with_demo(
     let (later, earlier): (Vec<_>, Vec<_>) =
         configured.steps.into_iter().partition(may_need_contract);
     steps.extend([earlier, contracts, later, demo_deposits].concat());
-    Plan { steps, ..configured }.checked()
+    Plan { steps, ..configured }.checked(state)
 }
 
 /// The demo without those of its own contracts whose names are in use, and without funds that no contract needs.

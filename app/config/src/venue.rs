@@ -407,6 +407,7 @@ impl VenueReader<'_> {
                 "[instrument_defaults] applies only to [[instrument]] tables, and there is none";
             return Err(defaults.error(what, "[[instrument]] with `symbols = [\"ABC\"]`"));
         }
+        instrument_table::check_count(&tables, &defaults)?;
         for table in &tables {
             for (name, instrument) in instrument_table::read(table, &defaults)? {
                 let symbol = instrument.definition.symbol;

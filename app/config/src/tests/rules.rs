@@ -239,6 +239,14 @@ fn the_stock_exchange_starts_from_its_file_and_then_needs_no_change() {
 }
 
 #[test]
+fn too_many_instruments_are_rejected_before_they_are_read() {
+    let symbols = Vec::from_iter((0..70_000).map(|number| format!("\"S{number}\"")));
+    let text = format!("[[instrument]]\nquote = \"USD\"\nsymbols = [{}]", symbols.join(","));
+    let error = parse(&text, "t.toml").map(drop).unwrap_err().to_string();
+    assert!(error.contains("70000") && error.contains("65,536"), "{error}");
+}
+
+#[test]
 fn an_instruments_own_setting_replaces_the_shared_one() {
     let text = "[instrument_defaults]\nquote = \"USD\"\nreference_price = 5\n\
         [[instrument]]\nsymbols = [\"A\", \"B\"]\n[[instrument]]\nsymbol = \"C\"\nbase = \"X\"\nquote = \"EUR\"\n";

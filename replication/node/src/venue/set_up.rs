@@ -29,13 +29,31 @@ pub fn set_up(
     let (genesis, others): (Vec<_>, Vec<_>) =
         venue.iter().cloned().partition(|it| matches!(it, Command::Genesis(_)));
     admin.join_after(&genesis, nonce, &mut poll_node)?;
-    for command in &others {
+    // An edit that was recorded although it was rejected would never be tried again.
+    let is_record = |command: &Command| matches!(command, Command::RecordConfiguration(_));
+    let (changes, records) =
+        others.split_at(others.iter().position(is_record).unwrap_or(others.len()));
+    let mut executions = ExecutionTracker::of(&admin);
+    execute(&mut admin, &mut executions, changes, &mut poll_node)?;
+    execute(&mut admin, &mut executions, records, &mut poll_node)
+}
+
+/// Sends the commands, and waits for their results.
+fn execute(
+    admin: &mut Slot,
+    executions: &mut ExecutionTracker,
+    commands: &[Command],
+    poll_node: &mut impl FnMut() -> Result<()>,
+) -> Result<()> {
+    let sent_before = admin.sent();
+    for command in commands {
         while admin.send(command.clone(), command.envelope().deadline).is_err() {
             poll_node()?;
         }
     }
-    let (mut executions, mut last_executed) = (ExecutionTracker::of(&admin), 0);
-    let (mut reason, mut rejected) = (None, Vec::new());
+    let mut last_executed = sent_before;
+    let mut reason = None;
+    let mut rejected = Vec::new();
     while last_executed < admin.sent() {
         poll_node()?;
         admin.poll(|seen| {
@@ -50,8 +68,8 @@ pub fn set_up(
             }
             let Some(number) = executions.observe(&seen) else { return Ok(()) };
             last_executed = number;
-            let command =
-                usize::try_from(number).ok().and_then(|it| others.get(it.checked_sub(1)?));
+            let index = number.checked_sub(sent_before + 1);
+            let command = index.and_then(|index| commands.get(index as usize));
             rejected.extend(reason.take().zip(command));
             Ok(())
         })?;
