@@ -167,6 +167,15 @@ impl Tracker {
         self.has_started = true;
     }
 
+    /// Like [`Tracker::start`], where an earlier period has ended with the current value. An asset that has no price yet
+    /// becomes a transfer when it gets one.
+    pub fn start_next_period(&mut self) {
+        for (asset, holding) in &mut self.holdings {
+            holding.is_late = self.prices.value(*asset, holding.quantity()) == 0;
+        }
+        self.start();
+    }
+
     /// Forgets all figures. What the account holds now is its start value, at the current prices.
     pub(crate) fn restart(&mut self) {
         let history = self.history.as_ref().map(|history| History::new(history.interval_ns));

@@ -125,7 +125,7 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
 }
 
 /// The instruments that have this trading date, by symbol.
-pub(super) fn trading_days(
+fn trading_days(
     database: &mut dyn Database,
     day: u64,
 ) -> Result<BTreeMap<String, TradingDayRow>, Error> {

@@ -1,6 +1,7 @@
 //! Reading reports: SQL queries, the daily report, exports, and the API's history. Nothing here writes to a
 //! database.
 
+mod account_day;
 mod cell;
 pub mod day;
 mod error;

@@ -78,7 +78,7 @@ pub(crate) fn read(
     quote: &str,
 ) -> Result<Summary, Error> {
     let of_account = format!("account = {}", quoted(account));
-    let Range { start, end } = span(database, day, &of_account)?;
+    let Range { start, end } = super::account_day::span(database, day, &of_account)?;
     let of_day = format!("{of_account} AND time_ns >= {start} AND time_ns < {end}");
     let (assets, tracker) = (BTreeMap::new(), Tracker::new(quote, None));
     let mut day = Day { database, start, end, of_account, of_day, assets, tracker };
@@ -92,34 +92,19 @@ pub(crate) fn read(
         day.open_positions(contract)?;
         day.wallet_steps(contract, &mut steps)?;
     }
-    let held = day.open_balances()?;
+    let balances = day.opening_balances()?;
     if is_wallet {
+        day.open_balances(&balances);
         day.replay_wallet(steps, fills, transfers);
     } else {
+        let held = balances.keys().copied().collect();
         let trades = day.open_prices(needed(symbols, held, day.assets.get(quote)))?;
+        // After the prices, so that the day begins at the value with which the day before has ended.
+        day.open_balances(&balances);
         day.replay(trades, fills, transfers)?;
     }
     let rejections = day.rejections(is_wallet)?;
     day.tracker.summary(account, rejections).map_err(Error::Performance)
-}
-
-/// The time from which the day's report has the account's activity: the trading day of its symbols, or else the UTC day.
-fn span(database: &mut dyn Database, day: u64, of_account: &str) -> Result<Range<u64>, Error> {
-    let trading_days = super::day::trading_days(database, day)?;
-    let in_utc = day * DAY_NS..(day + 1) * DAY_NS;
-    let mut spans = Vec::new();
-    let only = format!("day = '{}' AND {of_account}", protocol::date::day_text(day));
-    database.read(&DAILY, &only, &mut |row| {
-        spans.push(match trading_days.get(row.text("symbol")?) {
-            Some(day) if day.is_current => day.began.0..i64::MAX.cast_unsigned(),
-            Some(day) => day.began.0..day.ended.map_or(in_utc.end, |ended| ended.0 + 1),
-            None => in_utc.clone(),
-        });
-        Some(())
-    })?;
-    let whole =
-        spans.into_iter().reduce(|all, next| all.start.min(next.start)..all.end.max(next.end));
-    Ok(whole.unwrap_or(in_utc))
 }
 
 /// The symbols that may give a price to one of these assets, directly or by way of another asset.
@@ -345,12 +330,12 @@ impl Day<'_> {
         rows.map(VecDeque::from)
     }
 
-    /// Books the balances at the start of the day. Returns all assets that the account has ever had.
-    fn open_balances(&mut self) -> Result<BTreeSet<AssetId>, Error> {
+    /// All assets that the account has ever had, each with its balance if it had one at the start of the day.
+    fn opening_balances(&mut self) -> Result<BTreeMap<AssetId, Option<Amount>>, Error> {
         let of_account = self.of_account.clone();
         let names =
             self.rows(&BALANCES, &of_account, |row| row.text("asset").map(str::to_owned))?;
-        let (mut held, mut has_balance) = (BTreeSet::new(), false);
+        let mut balances = BTreeMap::new();
         for name in names {
             let Some(&asset) = self.assets.get(&name) else { continue };
             let only = format!(
@@ -360,14 +345,18 @@ impl Day<'_> {
             );
             let balance =
                 self.rows(&LEDGER, &only, |row| Some(row.amount("free")? + row.amount("locked")?))?;
-            balance.iter().for_each(|it| self.tracker.transfer(asset, *it));
-            has_balance |= !balance.is_empty();
-            held.insert(asset);
+            balances.insert(asset, balance.first().copied());
         }
-        if has_balance {
-            self.tracker.start();
+        Ok(balances)
+    }
+
+    fn open_balances(&mut self, balances: &BTreeMap<AssetId, Option<Amount>>) {
+        for (asset, balance) in balances {
+            self.tracker.transfer(*asset, balance.unwrap_or_default());
         }
-        Ok(held)
+        if balances.values().any(Option::is_some) {
+            self.tracker.start_next_period();
+        }
     }
 
     /// Sets the last prices before the day, and finds the day's trades.
@@ -376,12 +365,13 @@ impl Day<'_> {
         // A trading day begins and ends within the daily candles, which are in UTC.
         let midnight = start - start % DAY_NS;
         let mut all = Vec::new();
+        let mut prices = BTreeMap::new();
         for symbol in symbols {
             let daily = format!("symbol = {} AND interval = '1d'", quoted(&symbol.name));
             let before =
                 format!("{daily} AND opened_ns < {midnight} ORDER BY opened_ns DESC LIMIT 1");
             for close in self.rows(&CANDLES, &before, |row| row.integer("close"))? {
-                self.tracker.set_price(symbol.id, Price(close));
+                prices.insert(symbol.id, Price(close));
             }
             let during = format!(
                 "{daily} AND opened_ns >= {midnight} AND opened_ns < {end} ORDER BY opened_ns"
@@ -395,8 +385,9 @@ impl Day<'_> {
             }
         }
         while let Some((id, trade)) = self.next_trade(&mut all, start)? {
-            self.tracker.set_price(id, trade.price);
+            prices.insert(id, trade.price);
         }
+        prices.into_iter().for_each(|(id, price)| self.tracker.set_price(id, price));
         Ok(all)
     }
 
