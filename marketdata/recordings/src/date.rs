@@ -100,10 +100,10 @@ pub(crate) fn parse(text: &[u8], order: DateOrder) -> Option<WrittenTime> {
         .or_else(|| grouped_unix_time(text))
 }
 
-/// A date and a time of day in two cells. The date may be written as its midnight.
+/// A date and a time of day in two cells. The date may be written as its midnight, or as a spreadsheet's number.
 pub(crate) fn parse_apart(date: &[u8], clock: &[u8], order: DateOrder) -> Option<WrittenTime> {
     parse(&[date, b" ", clock].concat(), order).or_else(|| {
-        let midnight = parse(date, order)?.as_utc();
+        let midnight = parse(date, order).or_else(|| spreadsheet_day(date))?.as_utc();
         on_day(midnight, Scanner(clock)).filter(|_| midnight.is_multiple_of(DAY_S * SECOND_NS))
     })
 }
@@ -150,6 +150,12 @@ pub(crate) fn spreadsheet_time(text: &[u8]) -> Option<WrittenTime> {
     let fraction = if scanner.skip(b".,") { billionths(scanner.digits()) } else { 0 };
     let seconds = day * DAY_S + (fraction * DAY_S + SECOND_NS / 2) / SECOND_NS;
     scanner.0.is_empty().then_some(WrittenTime::Local(seconds * SECOND_NS))
+}
+
+/// Such a count without a time of day.
+pub(crate) fn spreadsheet_day(text: &[u8]) -> Option<WrittenTime> {
+    let time = spreadsheet_time(text)?.as_utc();
+    time.is_multiple_of(DAY_S * SECOND_NS).then_some(WrittenTime::Day(time))
 }
 
 /// The first nine digits after a decimal point.

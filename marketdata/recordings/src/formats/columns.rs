@@ -7,7 +7,7 @@ use super::header::Header;
 use super::layout::{Column, Layout, Publisher};
 use super::records::{shown, time_in};
 use super::vocabulary::means;
-use crate::date::WrittenTime;
+use crate::date::{WrittenTime, spreadsheet_day};
 
 /// A table of Binance's public data. Its rules apply only to a table with its own names.
 struct BinanceTable {
@@ -244,7 +244,12 @@ impl Columns {
 
     /// Of several columns with a time, one that needs no time zone is preferred.
     fn find_time(&mut self, header: &Header, row: &[&[u8]]) {
-        let written_at = |position: usize| time_in(row.get(position)?);
+        // Only the name tells a spreadsheet's date from another number.
+        let written_at = |position: usize| {
+            let cell = row.get(position)?;
+            let is_date = header.named("date") == Some(position);
+            time_in(cell).or_else(|| spreadsheet_day(cell).filter(|_| is_date))
+        };
         let mut named_times = header.find_all(Column::Time).map(written_at);
         let has_date = named_times.any(|time| matches!(time, Some(WrittenTime::Day(_))));
         // Beside a date, 143000000 is half past two, and no Unix time of 1974.

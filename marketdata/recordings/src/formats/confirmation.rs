@@ -71,6 +71,15 @@ pub(super) fn choose(
     if !chosen.has_header && chosen.statement.is_none() {
         chosen.guesses.push("the order of the columns, because there is no header".to_owned());
     }
+    if evidence::has_swapped_open(&chosen, sample) {
+        let swapped = with_swapped_open(&chosen);
+        if chosen.has_header || chosen.statement.is_some() {
+            let flag = flag(&swapped);
+            chosen.notes.push(format!("each candle closes near the open of the one before it, so open and close may be swapped: check {flag}"));
+        } else {
+            chosen = swapped;
+        }
+    }
     volumes::check(&mut chosen, sample);
     chosen.labels = labels(&chosen, sample);
     Ok(chosen)
@@ -90,8 +99,18 @@ pub(super) fn corrected(suggested: &Columns, sample: &Sample) -> Option<Columns>
         if tried.objection.is_some() {
             tried = with_likely_buy(&tried, sample);
         }
+        if evidence::has_swapped_open(&tried, sample) {
+            tried = with_swapped_open(&tried);
+        }
         evidence::against(&tried, sample).is_none().then_some(tried)
     })
+}
+
+fn with_swapped_open(reading: &Columns) -> Columns {
+    let mut swapped = reading.clone();
+    swapped.set(Column::Open, reading.position(Column::Close));
+    swapped.set(Column::Close, reading.position(Column::Open));
+    swapped
 }
 
 fn price_position(reading: &Columns) -> Option<usize> {

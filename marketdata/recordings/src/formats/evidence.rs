@@ -316,15 +316,32 @@ fn opens_at_last_close(markets: &Markets) -> bool {
     }))
 }
 
+/// Whether the candles join each other far better if their opens are taken for their closes.
+pub(super) fn has_swapped_open(columns: &Columns, sample: &Sample) -> bool {
+    let markets = sample.markets(columns);
+    // A time that is a number is ordered by its digits.
+    let order = |row: &SampleRow| (time_of(row), row.time[0].len(), row.time.concat());
+    let joins_swapped = steps(&markets).filter_map(|(row, next)| {
+        let [earlier, later] = if order(row) < order(next) { [row, next] } else { [next, row] };
+        let [open, .., close] = earlier.candle?;
+        let [next_open, .., next_close] = later.candle?;
+        let gaps = [next_open.abs_diff(close), next_close.abs_diff(open)];
+        (gaps[0] != gaps[1] && order(row) != order(next)).then_some(gaps[1] < gaps[0])
+    });
+    columns.layout == Layout::Candles && Share::of(joins_swapped).above(85, CASES_MIN).is_some()
+}
+
+/// 0 if it cannot be read.
+fn time_of(row: &SampleRow) -> u64 {
+    let [date, clock, close] = row.time;
+    let whole = time_in(&[date, b" ", clock].concat());
+    whole.or_else(|| time_in(date)).or_else(|| time_in(close)).map_or(0, WrittenTime::as_utc)
+}
+
 /// A ticker has the times at which somebody asked for it.
 fn has_even_steps(markets: &Markets) -> bool {
-    let time = |row: &SampleRow| {
-        let [date, clock, close] = row.time;
-        let whole = time_in(&[date, b" ", clock].concat());
-        whole.or_else(|| time_in(date)).or_else(|| time_in(close)).map_or(0, WrittenTime::as_utc)
-    };
     let mut lengths =
-        Vec::from_iter(steps(markets).map(|(row, next)| time(row).abs_diff(time(next))));
+        Vec::from_iter(steps(markets).map(|(row, next)| time_of(row).abs_diff(time_of(next))));
     lengths.sort_unstable();
     lengths.chunk_by(u64::eq).any(|equal| 3 * equal.len() > 2 * lengths.len())
 }

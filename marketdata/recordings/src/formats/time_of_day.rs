@@ -8,6 +8,7 @@ use super::layout::{Column, Layout};
 use super::records::{shown, time_in};
 use super::sample::{Sample, is_usual};
 use super::vocabulary::{is_one_of, plain};
+use crate::date::spreadsheet_day;
 
 const TIME_WORDS: [&str; 6] = ["time", "hour", "minute", "seconds", "clock", "ofday"];
 const AT_MIDNIGHT: &str = "its rows have no time of day, so they play at midnight. If a column has it, state \
@@ -53,7 +54,10 @@ pub(super) fn complete(reading: &mut Columns, sample: &Sample) -> Result<(), Str
 /// pandas and spreadsheets write a date as its midnight.
 fn has_only_dates(reading: &Columns, sample: &Sample) -> bool {
     let Some(position) = reading.position(Column::Time) else { return false };
-    let is_date = |cell| time_in(cell).is_some_and(|time| time.as_utc().is_multiple_of(DAY_NS));
+    let is_date = |cell| {
+        let time = spreadsheet_day(cell).or_else(|| time_in(cell));
+        time.is_some_and(|time| time.as_utc().is_multiple_of(DAY_NS))
+    };
     !reading.has(Column::TimeOfDay) && is_usual(sample.cells(position).map(is_date))
 }
 

@@ -259,6 +259,8 @@ fn a_time_of_day_is_read_or_named() {
         ("date,Uhrzeit", "2024-01-01,14:30:#"),
         ("date,time", "2024-01-01,1430#000"),
         ("date,time", "2024-01-01 00:00:00,14:30:#"),
+        ("date,Clock", "45292,14:30:#"),
+        ("date,time", "45292,14:30:#"),
     ] {
         assert_eq!(with(header, time).updates(), expected, "{header} {time}");
     }
@@ -269,6 +271,21 @@ fn a_time_of_day_is_read_or_named() {
     has(&with("date", "20240101").open().caveats().concat(), "at midnight");
     let daily = "date,o,h,l,c,high_at\n2024-01-01,2,3,1,2,10:31\n2024-01-02,2,3,1,2,15:02\n";
     has(&given(NAME, daily).info(), "ignored high_at");
+}
+
+#[test]
+fn the_rows_decide_which_column_is_the_open() {
+    let price = |second: u64| 500 + second * second % 23 + second;
+    let close_first = |header: &str| {
+        let row = |second| {
+            let (open, close) = (price(second), price(second + 1));
+            format!("{close},{},{},{open},7", open.max(close) + 1, open.min(close) - 1)
+        };
+        given(NAME, table(header, 60, row))
+    };
+    let expected = close_first("close,high,low,open,volume").updates();
+    assert_eq!(pasted(close_first("loppu,ylin,alin,alku,maara")).updates(), expected);
+    has(&close_first("open,high,low,close,volume").info(), "open and close may be swapped");
 }
 
 #[test]
