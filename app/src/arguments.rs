@@ -111,6 +111,9 @@ pub struct Serve {
     /// With --demo: 100 stocks with generated prices, open around the clock
     #[arg(long)]
     pub stocks: bool,
+    /// `--stocks` has been turned into `--config stocks.toml`.
+    #[arg(skip)]
+    pub has_stocks_file: bool,
     #[command(flatten)]
     pub pin: Pin,
     /// Run the demo without its bots, so that only your orders move the market
@@ -119,9 +122,10 @@ pub struct Serve {
     /// Address to listen on: ADDRESS:PORT, or a PORT on 127.0.0.1; port 0 picks a free port
     #[arg(long, alias = "port", value_name = "ADDR")]
     pub listen: Option<String>,
-    /// Random seed of generated prices, the demo's bots and the prices inside recorded candles; with --lockstep, of all generated values
-    #[arg(long, default_value_t = DEFAULT_SEED)]
-    pub seed: u64,
+    /// Random seed of generated prices, the demo's bots and the prices inside recorded candles; with --lockstep, of all
+    /// generated values; default: 7
+    #[arg(long)]
+    pub seed: Option<u64>,
     /// Add the fault rules of a scenario of `outcry certify`, such as timeout-placed
     #[arg(long, value_name = "NAME")]
     pub scenario: Option<String>,
@@ -139,6 +143,12 @@ pub struct Serve {
     pub ready_after: Option<PathBuf>,
     #[command(flatten)]
     pub account: AccountFlags,
+}
+
+impl Serve {
+    pub fn seed(&self) -> u64 {
+        self.seed.unwrap_or(DEFAULT_SEED)
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default, Args)]
@@ -269,9 +279,9 @@ pub struct Cluster {
     /// Do not restart a node that exits
     #[arg(long)]
     pub leave_dead: bool,
-    /// Random seed of the demo's prices and bots
-    #[arg(long, default_value_t = 7)]
-    pub seed: u64,
+    /// Random seed of the demo's prices and bots; default: 7
+    #[arg(long)]
+    pub seed: Option<u64>,
     /// Symbols to generate in place of the default ones, as in ARBUSDT,ETH/BTC,DOGEUSDT.P; `default` keeps those
     #[arg(long, value_delimiter = ',')]
     pub symbols: Vec<String>,

@@ -108,7 +108,7 @@ pub(super) fn read(mut section: Section<'_, '_>) -> Result<ContractTable> {
         definition.quote_precision = item.noted(|it| it.integer(0, 7))? as u8;
     }
     let history_seed = history::seed(&mut section, &definition)?;
-    let prices = generated::read(&mut section, &definition, false)?;
+    let prices = generated::read(&mut section, &definition, None)?;
     section.finish()?;
     Ok(ContractTable { definition, terms, status_given: status.is_some(), history_seed, prices })
 }

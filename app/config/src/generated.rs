@@ -1,6 +1,8 @@
 //! The key `generated` of an instrument or a contract (docs/concepts/generated-market.md).
 
 use cli_support::rate;
+use gateway_core::calendar::Schedule;
+use generator::Session;
 use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, SCALE};
 
@@ -28,12 +30,21 @@ pub struct Generated {
     pub trend: i64,
     pub has_book: bool,
     pub is_stock: bool,
+    /// The bits of [`PriceModel::SESSION`]. With `None`, existing prices keep theirs, and new ones have none.
+    pub session: Option<u64>,
+}
+
+/// The bits of [`PriceModel::SESSION`] for a stock with these trading days.
+pub fn session_of(schedule: Option<&Schedule>) -> Option<u64> {
+    let schedule = schedule.filter(|schedule| schedule.has_trading_days)?;
+    Some(Session::of_calendar(&schedule.calendar)?.seed_bits())
 }
 
 impl Generated {
     /// The seed of its model, without a series.
     pub fn model_seed(&self) -> u64 {
-        u64::from(self.seed) | if self.is_stock { PriceModel::STOCK } else { 0 }
+        let stock = if self.is_stock { PriceModel::STOCK } else { 0 };
+        u64::from(self.seed) | self.session.unwrap_or(0) | stock
     }
 }
 
@@ -49,11 +60,18 @@ impl Prices {
 pub(super) fn read(
     section: &mut Section<'_, '_>,
     definition: &InstrumentDefinition,
-    is_stock: bool,
+    schedule: Option<&Schedule>,
 ) -> Result<Prices> {
+    let is_stock = schedule.is_some_and(|schedule| schedule.has_trading_days);
     let Some(item) = section.take(KEY) else { return Ok(Prices::NotGiven) };
-    let mut generated =
-        Generated { seed: SEED_DEFAULT, volatility: SCALE, trend: 0, has_book: true, is_stock };
+    let mut generated = Generated {
+        seed: SEED_DEFAULT,
+        volatility: SCALE,
+        trend: 0,
+        has_book: true,
+        is_stock,
+        session: None,
+    };
     if let Ok(mut table) = item.section() {
         generated.seed =
             table.value("seed", SEED_DEFAULT, "7", |item| item.integer(0, u32::MAX))?;
@@ -63,6 +81,12 @@ pub(super) fn read(
         generated.trend =
             table.value("trend", 0, "0", |item| parsed(item, rate::TRENDS, rate::trend))?;
         generated.has_book = table.value("book", true, "true", Item::flag)?;
+        if let Some(flag) = table.take("intraday") {
+            let session = if flag.noted(Item::flag)? { session_of(schedule) } else { Some(0) };
+            let what = format!("`{}` without trading days", flag.path);
+            let allowed = "a calendar that opens and closes, with trading_days = true";
+            generated.session = Some(session.ok_or_else(|| flag.error(what, allowed))?);
+        }
         table.finish()?;
     } else if !item.noted(Item::flag)? {
         return Ok(Prices::Still);

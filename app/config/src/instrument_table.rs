@@ -127,8 +127,7 @@ fn instrument(mut section: Section<'_, '_>, symbol: Symbol, base: AssetName) -> 
         section.take("trading").map(|item| rules::trading(item.section()?)).transpose()?;
     let calendar = section.take("calendar").map(|item| calendar::read(&item)).transpose()?;
     let history_seed = history::seed(&mut section, &definition)?;
-    let is_stock = calendar.as_ref().is_some_and(|schedule| schedule.has_trading_days);
-    let prices = generated::read(&mut section, &definition, is_stock)?;
+    let prices = generated::read(&mut section, &definition, calendar.as_ref())?;
     section.finish()?;
     Ok(Instrument {
         // With a calendar, the calendar controls the status from then on.

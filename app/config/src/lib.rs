@@ -37,6 +37,7 @@ mod tests;
 
 pub use admin_changes::START_SLOT;
 pub use changes::Changes;
+pub use gateway_core::calendar::Schedule;
 pub use key::{Material, SECRET_LENGTH_MAX, generated_secret};
 pub use local::{Durability, Fused, Local, LogFormat, SETTINGS};
 pub use mirror::Mirror;

@@ -96,6 +96,7 @@ impl DemoMarket {
             trend: self.prices.trend.unwrap_or(0),
             has_book,
             is_stock: false,
+            session: None,
         }
     }
 
@@ -173,6 +174,9 @@ impl DemoMarket {
             book = has_book
         };
         table.extend(self.prices.values().map(|(key, value)| (key.to_owned(), value.into())));
+        if self.prices.intraday {
+            table.insert("intraday".to_owned(), true.into());
+        }
         table
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use anyhow::{Result, ensure};
-use config::generated::Generated;
+use config::generated::{Generated, session_of};
 use config::{Config, Instrument, Source};
 use feed::update::{ContractCoverage, Detail, Listing};
 use generator::{PricePath, RECORDED_ORIGIN, RECORDED_SERIES};
@@ -34,7 +34,7 @@ pub fn span(
     to: Option<Stamp>,
     instruments: &[Instrument],
 ) -> Result<Range<Stamp>> {
-    // Their calendars may lack the holidays of that year.
+    // A calendar that lists its holidays may lack New Year's Day of that year.
     let after_new_year = Stamp(RECORDED_ORIGIN.0 + DAY_NS);
     let calendars = instruments.iter().filter_map(trading_calendar);
     let openings = calendars.filter_map(|calendar| {
@@ -104,16 +104,30 @@ pub fn named(
 /// `is_shifted`: the clock shows other times than those of `span`, so their phases are not known.
 pub fn open(
     instruments: Vec<Instrument>,
-    generated: Generated,
+    market: &DemoMarket,
     span: Range<Stamp>,
     is_shifted: bool,
     shape: BookShape,
-) -> GeneratedRecording {
+) -> Result<GeneratedRecording> {
+    let has_sessions = !is_shifted && instruments.iter().any(Instrument::has_trading_days);
+    ensure!(
+        has_sessions || !market.prices.intraday,
+        "--intraday needs stocks in their own hours: add --stocks, and leave --now and --loop out"
+    );
     let mut listings = Vec::new();
     let mut models = Vec::new();
     let mut prices = Vec::new();
     for instrument in &instruments {
-        let generated = Generated { is_stock: instrument.has_trading_days(), ..generated };
+        let session = if market.prices.intraday {
+            session_of(instrument.calendar.as_ref())
+        } else {
+            instrument.prices.generated().and_then(|configured| configured.session)
+        };
+        let generated = Generated {
+            is_stock: instrument.has_trading_days(),
+            session: session.filter(|_| has_sessions),
+            ..market.generated(false)
+        };
         let model = first_model(&instrument.definition, generated, span.start);
         let model = PriceModel { origin: RECORDED_ORIGIN, ..model.in_series(RECORDED_SERIES) };
         let path = PricePath::new(model, &instrument.definition);
@@ -125,7 +139,7 @@ pub fn open(
         });
     }
     let recording = Recording::generated(listings, prices, span, shape);
-    GeneratedRecording { recording, instruments, models }
+    Ok(GeneratedRecording { recording, instruments, models })
 }
 
 fn with_flags(mut instrument: Instrument, funding_rate: Option<i64>) -> Instrument {

@@ -10,6 +10,7 @@ pub mod generated_recording;
 pub mod instruments;
 pub mod price_models;
 mod progress_bar;
+pub mod recorded_stocks;
 pub mod replay;
 pub mod schedule;
 pub mod time;

@@ -224,7 +224,8 @@ impl Planner<'_> {
         generated: Generated,
     ) -> PriceModel {
         let Generated { volatility, trend, has_book, .. } = generated;
-        let seed = generated.model_seed();
+        let session = generated.session.or(Some(current.seed & PriceModel::SESSION));
+        let seed = Generated { session, ..generated }.model_seed();
         let with_settings =
             |model| self.with_series(PriceModel { seed, volatility, trend, has_book, ..model });
         // The price has moved during the stop. A model with a new time lets the engine treat that as a jump, which

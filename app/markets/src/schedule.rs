@@ -72,7 +72,8 @@ fn first_time(from: Option<Stamp>, &Extent { start, end, .. }: &Extent) -> Resul
             utc(end)
         );
     }
-    if from < start {
+    // The first day of a stock begins with its session.
+    if from < start && (start.0 / DAY_NS != from.0 / DAY_NS || !from.0.is_multiple_of(DAY_NS)) {
         warn!("--from is before the recording, so the replay begins at its start, {}", utc(start));
     }
     Ok(from.max(start))

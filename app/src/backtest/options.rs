@@ -69,7 +69,7 @@ pub struct Backtest {
     pub isolation: Isolation,
     #[command(flatten)]
     pub container: ImageFlags,
-    /// With `generated`: trade stocks with New York's hours, in place of crypto pairs
+    /// Trade the symbols as stocks, with New York's hours and auctions; with `generated`, in place of crypto pairs
     #[arg(long, conflicts_with = "futures", help_heading = "Symbols")]
     pub stocks: bool,
     #[command(flatten)]

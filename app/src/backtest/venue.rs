@@ -53,7 +53,7 @@ pub(super) fn start(
         stocks: options.stocks,
         no_bots: true,
         listen: Some(options.listen.clone().unwrap_or_else(|| "127.0.0.1:0".to_owned())),
-        seed: options.seed,
+        seed: Some(options.seed),
         latency: options.latency,
         // The funds depend on the recording, so `add_funds` makes them.
         account: AccountFlags { funds: Vec::new(), ..options.account.clone() },

@@ -22,6 +22,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use bot_runner::generated::PriceFlags;
 use cli_support::Signals;
 use cli_support::text::shell_word;
 use config::local::listen_address;
@@ -70,12 +71,15 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let has_tls = inherited.local.tls.mode != tls::Mode::Off;
     let mirrored = mirrors::instruments(&args.mirrors)?;
     let stocks = args.stocks.then(|| DemoStocks::shipped(&args.symbols)).transpose()?;
+    ensure!(args.stocks || !args.prices.intraday, "--intraday is about stocks: add --stocks");
+    let is_new = !args.data.join("node-1").exists();
+    let intraday = args.prices.intraday || (args.stocks && is_new && args.seed.is_none());
     let market = DemoMarket {
         stocks: stocks.map(|stocks| stocks.around_the_clock(0)),
         named: if args.stocks { Vec::new() } else { parse_pairs(&args.symbols)? },
         has_default_symbols: mirrored.is_empty(),
-        prices: args.prices,
-        seed: args.seed,
+        prices: PriceFlags { intraday, ..args.prices },
+        seed: args.seed.unwrap_or(arguments::DEFAULT_SEED),
         moves: true,
     };
     let (mut nodes, page_token) =
@@ -96,7 +100,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     monitor.update_prices(&nodes);
     let prices = monitor.prices.for_bots();
     let mut bots =
-        Bots::start(&config, contacts.ws(), &keys, args.seed, prices, bots::unwatched())?;
+        Bots::start(&config, contacts.ws(), &keys, market.seed, prices, bots::unwatched())?;
     let addresses: Vec<String> = nodes.all.iter().map(|it| it.port.address.to_string()).collect();
     let mirrored_symbols =
         Vec::from_iter(mirrored.iter().map(|mirror| mirror.definition.symbol.to_string()));

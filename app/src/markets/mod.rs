@@ -8,7 +8,7 @@ mod synthetic;
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use bot_runner::generated::{PriceFlags, is_generated};
 use clap::{ArgGroup, Args, Subcommand};
 use cli_support::open::path_parser;
@@ -18,7 +18,7 @@ use marketdata::names::Pair;
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::generated_recording::{self, GeneratedRecording, SYMBOL_DEFAULT};
 use markets::schedule::Playback;
-use markets::{contracts, time};
+use markets::{contracts, recorded_stocks, time};
 use protocol::Stamp;
 use protocol::synthetic::BookShape;
 
@@ -88,6 +88,18 @@ impl Markets {
         is_generated(&self.market)
     }
 
+    pub(crate) fn check_file_flags(&self) -> Result<()> {
+        ensure!(
+            (!self.market.is_empty() && !self.is_generated()) || !self.read.is_given(),
+            "--timezone and the other flags about files need a recording: add --market FILE"
+        );
+        ensure!(
+            self.futures || self.read.mark.is_empty(),
+            "only futures have mark prices: add --futures, or leave --mark out"
+        );
+        Ok(())
+    }
+
     pub(crate) fn recording_options(&self, seed: u64, shape: BookShape) -> recordings::Options {
         recordings::Options { seed, shape, is_futures: self.futures, ..self.read.to_options() }
     }
@@ -106,7 +118,7 @@ impl Markets {
     ) -> Result<GeneratedRecording> {
         let configured = generated_recording::configured_stocks(&self.read.symbols, config);
         let mut market = DemoMarket { moves: false, ..demo.clone() };
-        let instruments = match configured.filter(|_| demo.stocks.is_none() && !self.futures) {
+        let mut instruments = match configured.filter(|_| demo.stocks.is_none() && !self.futures) {
             Some(stocks) => stocks,
             None => {
                 if demo.stocks.is_none() {
@@ -116,13 +128,15 @@ impl Markets {
             }
         };
         let span = generated_recording::span(self.from, self.to, &instruments)?;
-        Ok(generated_recording::open(
-            instruments,
-            market.generated(false),
-            span,
-            self.now || self.loops,
-            shape,
-        ))
+        if !self.is_shifted() {
+            recorded_stocks::cover_year(&mut instruments, span.start);
+        }
+        generated_recording::open(instruments, &market, span, self.is_shifted(), shape)
+    }
+
+    /// Whether the clock shows other times than the recording has.
+    pub(crate) fn is_shifted(&self) -> bool {
+        self.now || self.loops
     }
 
     fn generated_pairs(&self) -> Result<Vec<Pair>> {

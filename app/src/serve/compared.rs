@@ -101,11 +101,12 @@ pub(super) fn flags(args: &Serve, markets: &Markets) -> Vec<(&'static str, Optio
         ("fee-in-bnb", account.fee_in_bnb),
         ("hedge-mode", account.hedge_mode),
         ("futures", markets.futures),
+        ("intraday", markets.prices.intraday),
         ("mirror-bots", markets.mirror_bots),
     ];
     let mut values = Vec::from_iter(markets.prices.values());
-    if args.seed != DEFAULT_SEED {
-        values.push(("seed", args.seed.to_string()));
+    if args.seed() != DEFAULT_SEED {
+        values.push(("seed", args.seed().to_string()));
     }
     values.extend(args.scenario.clone().map(|name| ("scenario", name)));
     values.extend(args.latency.map(|latency| ("latency", format!("{}ms", latency.as_millis()))));

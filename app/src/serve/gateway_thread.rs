@@ -239,7 +239,7 @@ impl GatewayThread {
                 let ws = vec![format!("ws://{address}")];
                 let prices = fair_prices(gateway.clone());
                 let is_watched = is_watched(gateway.clone());
-                Some(Bots::start(&venue, ws, keys, start.args.seed, prices, is_watched)?)
+                Some(Bots::start(&venue, ws, keys, start.args.seed(), prices, is_watched)?)
             }
             _ => None,
         };

@@ -68,7 +68,7 @@ impl Startup<'_> {
         if Sealer::open(self.data())?.is_none() {
             check_nothing_is_sealed(self.data(), state)?;
             if self.is_lockstep() && self.args.demo && self.config.local.listen.ip().is_loopback() {
-                demo::write_seeded_key(self.data(), self.args.seed)?;
+                demo::write_seeded_key(self.data(), self.args.seed())?;
             }
         }
         let sealer = Sealer::open_or_create(self.data())?;

@@ -2,41 +2,28 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::mpsc::{self, Receiver};
+use std::sync::mpsc::Receiver;
 
-use anyhow::{Context, Result, ensure};
-use cli_support::Signals;
+use anyhow::{Result, ensure};
 use cli_support::escaped::Escaped;
 use config::generated::Prices;
 use config::{Config, Instrument, Source};
 use feed::update::{Detail, Listing};
-use gateway_core::options::Time;
 use inspect::point_in_time::utc;
 use live_feed::known_sources::KnownSources;
-use live_feed::rules::{self, WatchedSymbol};
-use live_feed::{history, mirroring};
-use marketdata::{CandleState, ContractPast, Past, PastLimits};
+use marketdata::{CandleState, ContractPast};
 use markets::contracts::{self, MirroredContract};
-use markets::demo::DemoMarket;
-use markets::instruments;
-use markets::replay::Replay;
 use mirror::{MirrorStatus, Rounds};
-use node::offline::Folder;
 use protocol::instrument::Symbol;
 use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Stamp};
 use recordings::Recording;
-use tracing::{info, warn};
+use tracing::warn;
 
-use crate::arguments;
 use crate::logging::banner;
 use crate::markets::Markets;
-
-/// The most numbered names to try for a new folder next to the default data folder.
-const FOLDERS_MAX: u32 = 10_000;
 
 pub(super) struct Sources {
     pub(super) requested: Markets,
@@ -74,175 +61,43 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    /// Adds the markets' instruments to the demo, or else to the configuration. Configured definitions are kept,
-    /// except that a recording sets their reference price.
-    pub(super) fn open(
-        (args, markets): (&arguments::Serve, &Markets),
-        config: &mut Config,
-        demo: Option<&mut Config>,
-        demo_market: &DemoMarket,
-        signals: &Signals,
-    ) -> Result<Option<Sources>> {
-        ensure!(
-            (!markets.market.is_empty() && !markets.is_generated()) || !markets.read.is_given(),
-            "--timezone and the other flags about files need a recording: add --market FILE"
-        );
-        ensure!(
-            markets.futures || markets.read.mark.is_empty(),
-            "only futures have mark prices: add --futures, or leave --mark out"
-        );
-        if markets.is_empty() {
-            return Ok(None);
-        }
-        let is_single_node = config.local.cluster.node == 0;
-        ensure!(
-            is_single_node || markets.market.is_empty(),
-            "--market runs on one node alone: leave cluster.node out"
-        );
-        let (is_live, shape) =
-            (markets.market.is_empty(), markets.shape.over(config.local.book_shape));
-        let (sender, pasts) = mpsc::channel();
-        let mut contract_pasts = Vec::new();
-        let (mut venues, mut rounds, mut past_trades) = (None, None, Vec::new());
-        let (mut span, mut recording, mut first_marks) = (None, None, Vec::new());
-        let mut models = Vec::new();
-        let mut generated_instruments = None;
-        let mut first_time = Stamp(0);
-        let known_before = KnownSources::read(&config.local.data_directory);
-        let mut known = None;
-        let mut is_reachable = true;
-        let mut listings: Vec<Listing> = if is_live {
-            let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
-            let described = mirroring::listings(&markets.mirror, &options).or_else(|error| {
-                let Some(known) = known_before.listings(&options) else { return Err(error) };
-                warn!("{error:#}. The exchange starts with the rules of its last start, and keeps trying");
-                is_reachable = false;
-                Ok(known)
-            })?;
-            venues.insert((options, described)).1.iter().map(|it| it.0.clone()).collect()
-        } else {
-            prepare_recorded(args, markets, config)?;
-            let replay = if markets.is_generated() {
-                let generated = markets.generate(demo_market, shape, config)?;
-                let mut replay = prepare_replay(generated.recording, markets, config, signals)?;
-                // The models give the history, which ends where the clock begins.
-                let time = replay.rounds.start();
-                let shifted = |model: PriceModel| {
-                    let origin = Stamp((model.origin.0 + time.0).saturating_sub(model.time.0));
-                    PriceModel { origin, time, ..model }
-                };
-                models = generated.models.into_iter().map(shifted).collect();
-                replay.pasts.clear();
-                replay.contract_pasts.clear();
-                generated_instruments = Some(generated.instruments);
-                replay
-            } else {
-                let options = markets.recording_options(args.seed, shape);
-                prepare_replay(
-                    Recording::open(&markets.market, &options)?,
-                    markets,
-                    config,
-                    signals,
-                )?
-            };
-            first_time = replay.span.0;
-            contract_pasts = replay.contract_pasts;
-            past_trades = replay.pasts.iter().map(Past::trade_count).collect();
-            for (listing, past) in replay.pasts.into_iter().enumerate() {
-                sender.send((listing, CandleState::from(past)))?;
-            }
-            (rounds, span) = (Some(replay.rounds), Some(replay.span));
-            (recording, first_marks) = (Some(replay.recording), replay.first_marks);
-            replay.listings
-        };
-        for listing in &listings {
-            mirroring::check_size_unit(listing, is_live.then_some(&config.local.feed))?;
-        }
-        let mut defined = match generated_instruments {
-            Some(generated) => generated,
-            None => instruments::define(&listings, &markets.mirror, markets.futures)?,
-        };
-        for (instrument, listing) in defined.iter_mut().zip(&listings) {
-            instruments::set_tick_of_time(&mut instrument.definition, listing, first_time);
-        }
-        // The mark of a contract starts at its reference price.
-        for (it, mark) in defined.iter_mut().zip(first_marks).filter(|it| it.0.contract.is_some()) {
-            it.definition.reference_price = mark;
-        }
-        if !is_live && (!markets.is_generated() || markets.funding_rate.is_some()) {
-            contracts::set_fixed_rates(&listings, &mut defined, markets.funding_rate, config)?;
-        }
-        add_instruments(&mut defined, !is_live, config, demo)?;
-        // A configured definition keeps its tick.
-        for (listing, _) in listings.iter_mut().zip(&defined).filter(|(_, own)| !is_mirrored(own)) {
-            listing.ticks.clear();
-        }
-        let tick_warnings =
-            span.map_or(Vec::new(), |span| recordings::tick_warnings(&listings, span));
-        tick_warnings.iter().for_each(|warning| warn!("{warning}"));
-        let contracts = listings.iter().zip(&defined).filter_map(|(listing, it)| {
-            let (symbol, terms) = (it.definition.symbol, it.contract.as_ref()?);
-            if markets.is_generated() {
-                return Some(Ok(MirroredContract::generated(symbol, terms)));
-            }
-            let recorded = |span| MirroredContract::recorded(listing, (symbol, terms), span);
-            Some(span.map_or_else(|| Ok(MirroredContract::live(symbol, terms)), recorded))
-        });
-        let mut contracts: Vec<_> = contracts.collect::<Result<_>>()?;
+    /// Has what live and recorded markets have in common. `defined` has the instrument of each listing.
+    pub(super) fn new(
+        markets: &Markets,
+        (listings, defined): (Vec<Listing>, &[Instrument]),
+        mut contracts: Vec<MirroredContract>,
+        pasts: Receiver<(usize, CandleState)>,
+        config: &Config,
+    ) -> Result<Sources> {
         contracts::warn_of_spot_fees(&mut contracts, &config.venue.fees);
-        let instruments = Vec::from_iter(defined.iter().map(|it| it.definition));
-        let listed: Vec<_> = instruments.iter().map(|it| it.symbol).zip(listings.clone()).collect();
-        for table in config.venue.mirrors.iter().filter(|it| !it.symbol.is_empty()) {
-            if listed.iter().all(|it| it.0 != table.symbol) {
+        let instruments = Vec::from_iter(defined.iter().map(|instrument| instrument.definition));
+        let symbols = instruments.iter().map(|instrument| instrument.symbol);
+        let listed = Vec::from_iter(symbols.zip(listings.clone()));
+        for table in config.venue.mirrors.iter().filter(|table| !table.symbol.is_empty()) {
+            if listed.iter().all(|(symbol, _)| *symbol != table.symbol) {
                 warn!("{}: {} is not mirrored", table.source, table.symbol);
             }
         }
-        let mirror_status = Arc::new(MirrorStatus::new(&listed, is_live)?);
-        mark_samples(
-            markets,
-            &markets.recording_options(args.seed, shape),
-            &listings,
-            &mirror_status,
-        );
-        if let Some((venues, described)) = venues {
-            known = Some(KnownSources::of(&described, &instruments));
-            let watched = described.into_iter().zip(&defined).map(|(described, it)| {
-                WatchedSymbol::new(described, it.contract.is_some(), !is_mirrored(it))
-            });
-            rules::watch(
-                venues.clone(),
-                watched.collect::<Result<_>>()?,
-                Arc::clone(&mirror_status),
-                is_single_node,
-            )?;
-            let outputs = (Arc::clone(&mirror_status), sender);
-            history::download(venues, listings.clone(), outputs, is_reachable, signals)?;
-        }
-        let is_replaced = |symbol: &Symbol| {
-            known.as_ref().is_some_and(|known| known.has_replaced(&known_before, symbol.as_str()))
-        };
-        let symbols = instruments.iter().map(|instrument| instrument.symbol);
-        let replaced = symbols.filter(is_replaced).filter(|_| is_single_node).collect();
-        Ok(Some(Sources {
-            known,
-            replaced,
+        Ok(Sources {
             requested: markets.clone(),
-            recording,
+            recording: None,
             listings,
             instruments,
             contracts,
-            tick_warnings,
-            mirror_status,
+            tick_warnings: Vec::new(),
+            mirror_status: Arc::new(MirrorStatus::new(&listed, markets.market.is_empty())?),
             clock_requests: Arc::default(),
-            recorded_from: rounds.as_ref().map(Rounds::start),
-            shape,
-            rounds: Cell::new(rounds),
-            past_trades,
+            recorded_from: None,
+            shape: markets.shape.over(config.local.book_shape),
+            rounds: Cell::new(None),
+            past_trades: Vec::new(),
             pasts,
             downloaded: RefCell::default(),
-            contract_pasts,
-            models,
-        }))
+            contract_pasts: Vec::new(),
+            models: Vec::new(),
+            known: None,
+            replaced: BTreeSet::new(),
+        })
     }
 
     /// Returns the histories that have become available since the last call, with their symbols.
@@ -301,8 +156,10 @@ pub(super) fn is_mirrored(instrument: &Instrument) -> bool {
     matches!(instrument.source, Source::Flag(_))
 }
 
-fn add_instruments(
-    all: &mut [Instrument],
+/// Adds the markets' instruments to the demo, or else to the configuration. `all` has the instrument of each listing.
+/// Configured definitions are kept, except that a recording sets their reference price.
+pub(super) fn add_instruments(
+    (listings, all): (&mut [Listing], &mut [Instrument]),
     is_recorded: bool,
     config: &mut Config,
     mut demo: Option<&mut Config>,
@@ -311,7 +168,7 @@ fn add_instruments(
         demo.venue.remove_contracts(|_| true);
     }
     let mut new = Vec::new();
-    for wanted in all {
+    for (wanted, listing) in all.iter_mut().zip(listings) {
         let InstrumentDefinition { symbol, reference_price, .. } = wanted.definition;
         let mut instruments = config.venue.instruments.iter_mut();
         let Some(configured) = instruments.find(|it| it.definition.symbol == symbol) else {
@@ -326,6 +183,8 @@ fn add_instruments(
         if is_recorded && !reference_price.is_zero() {
             configured.definition.reference_price = reference_price;
         }
+        // A configured definition keeps its tick.
+        listing.ticks.clear();
         configured.history_seed = None;
         configured.prices = Prices::Still;
         (wanted.definition, wanted.contract) = (configured.definition, configured.contract);
@@ -336,60 +195,4 @@ fn add_instruments(
     // They go first, where the web UI and `outcry top` look.
     instruments.splice(0..0, new);
     Ok(())
-}
-
-fn prepare_replay(
-    recording: Recording,
-    markets: &Markets,
-    config: &Config,
-    signals: &Signals,
-) -> Result<Replay> {
-    recording
-        .warnings()
-        .iter()
-        .chain(recording.caveats())
-        .for_each(|warning| warn!("{}", Escaped(warning)));
-    let (trades, candles) = (config.local.gateway.history.trades, config.local.past_candles);
-    Replay::prepare(recording, &markets.playback(), PastLimits { trades, candles }, signals)
-}
-
-fn prepare_recorded(args: &arguments::Serve, markets: &Markets, config: &mut Config) -> Result<()> {
-    let is_named = config.is_given("data.directory");
-    let local = &mut config.local;
-    let is_used = |data: &Path| Folder::open(data).is_ok();
-    if is_used(&local.data_directory) {
-        let data = local.data_directory.display();
-        let candidates = (2..FOLDERS_MAX).map(|number| format!("{data}-{number}"));
-        let new = candidates.take_while(|_| !is_named).find(|it| !Path::new(it).exists());
-        let new = new.with_context(|| {
-            format!("{data} has a log, and --market takes a new folder: name one with --data")
-        })?;
-        info!("{data} has a log, so this recorded market is in {new}");
-        local.data_directory = new.into();
-    }
-    local.gateway.time = Time::Recorded { own_clock: markets.own_clock };
-    if markets.lockstep {
-        let can_move = args.demo || local.admin_token.is_some() || local.generates_admin_token;
-        ensure!(can_move, "with --lockstep the admin token moves the clock: set admin.token");
-        local.gateway.seed = Some(args.seed);
-    }
-    Ok(())
-}
-
-/// Marks the listings that come from the sample candles, so that no result calls their prices recorded.
-fn mark_samples(
-    markets: &Markets,
-    options: &recordings::Options,
-    listings: &[Listing],
-    status: &MirrorStatus,
-) {
-    for path in markets.market.iter().filter(|path| backtest::sample::is_sample(path)) {
-        // That fails if the options select only symbols of other files.
-        let Ok(sample) = Recording::open(std::slice::from_ref(path), options) else { continue };
-        for (index, listing) in listings.iter().enumerate() {
-            if sample.listings().iter().any(|own| own.name() == listing.name()) {
-                status.mark_as_sample(index);
-            }
-        }
-    }
 }

@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use bot_runner::generated::PriceFlags;
 use bus::Readers;
 use config::{Config, Names};
 use gateway_core::options::Time;
@@ -11,6 +12,7 @@ use live_feed::generated::expand_source;
 use live_feed::generated_venues::GeneratedVenues;
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::demo_account;
+use node::offline::Folder;
 use node::seal::Sealer;
 use replication::{Clock, RecordedClock, SystemClock};
 use rustix::fs::Access;
@@ -110,7 +112,7 @@ impl<'a> Startup<'a> {
             !args.demo || config.local.cluster.node == 0,
             "--demo runs one node alone: leave cluster.node out, or take `outcry cluster --demo`"
         );
-        let demo_market = demo_market(args, markets)?;
+        let demo_market = demo_market(args, markets, &config.local)?;
         config.local.gateway.generated_symbols = generated_symbols(&demo_market, markets);
         let mut demo = args.demo.then(|| demo_market.configuration()).transpose()?;
         if let Some(demo) = &mut demo {
@@ -265,7 +267,11 @@ fn generated_symbols(demo: &DemoMarket, markets: &Markets) -> Vec<String> {
     }
 }
 
-fn demo_market(args: &arguments::Serve, markets: &Markets) -> Result<DemoMarket> {
+fn demo_market(
+    args: &arguments::Serve,
+    markets: &Markets,
+    local: &config::Local,
+) -> Result<DemoMarket> {
     // With a recording, `--symbols` is about that.
     let symbols =
         if markets.market.is_empty() && !args.stocks { &markets.read.symbols[..] } else { &[] };
@@ -276,14 +282,28 @@ fn demo_market(args: &arguments::Serve, markets: &Markets) -> Result<DemoMarket>
     let moves = args.demo && !args.no_bots && !markets.lockstep;
     ensure!(
         !markets.prices.is_given() || markets.is_generated() || moves && markets.market.is_empty(),
-        "--volatility and --trend need generated prices that move: take --demo without --no-bots, or --market generated"
+        "--volatility, --trend and --intraday need generated prices that move: take --demo without --no-bots, or \
+         --market generated"
     );
+    ensure!(
+        !markets.prices.intraday || args.stocks || markets.is_generated(),
+        "--intraday is about stocks: add --stocks"
+    );
+    // Whoever names a seed, simulates time or continues a folder expects the prices of earlier releases.
+    let is_on_real_clock = markets.market.is_empty() && !platform::virtual_clock::is_in_use();
+    // An empty folder of a standby or a cluster's node may get an older log.
+    let is_alone = local.standby.of.is_empty() && local.cluster.node == 0;
+    let is_new_demo = args.seed.is_none()
+        && is_on_real_clock
+        && is_alone
+        && Folder::open(&local.data_directory).is_err();
+    let intraday = markets.prices.intraday || (args.stocks && is_new_demo);
     Ok(DemoMarket {
         stocks: args.stocks.then(|| stocks::of_demo(markets)).transpose()?,
         named: parse_pairs(symbols)?,
         has_default_symbols: moves && markets.is_empty(),
-        prices: markets.prices,
-        seed: args.seed,
+        prices: PriceFlags { intraday, ..markets.prices },
+        seed: args.seed(),
         moves,
     })
 }

@@ -38,6 +38,7 @@ pub fn apply_flag(args: &mut Serve) -> Result<()> {
         }
     }
     args.settings.config = Some(FILE_NAME.into());
+    args.has_stocks_file = true;
     Ok(())
 }
 

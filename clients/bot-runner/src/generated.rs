@@ -20,14 +20,17 @@ pub struct PriceFlags {
     #[arg(long, value_name = "RATE", value_parser = trend, allow_hyphen_values = true)]
     #[arg(help_heading = "Generated prices")]
     pub trend: Option<i64>,
+    /// Let generated stocks move and trade most in their sessions, near the open and the close
+    #[arg(long, help_heading = "Generated prices")]
+    pub intraday: bool,
 }
 
 impl PriceFlags {
     pub fn is_given(&self) -> bool {
-        self.volatility.is_some() || self.trend.is_some()
+        self.volatility.is_some() || self.trend.is_some() || self.intraday
     }
 
-    /// Returns the names and the values of the flags that were given.
+    /// Returns the names and the values of the flags that were given with one.
     pub fn values(&self) -> impl Iterator<Item = (&'static str, String)> {
         let volatility =
             self.volatility.map(|factor| ("volatility", decimal(Amount(factor.into()))));
@@ -37,7 +40,8 @@ impl PriceFlags {
 
     /// Returns the flags that were given, as arguments for another command.
     pub fn flags(&self) -> Vec<String> {
-        self.values().map(|(name, value)| format!("--{name}={value}")).collect()
+        let with_values = self.values().map(|(name, value)| format!("--{name}={value}"));
+        with_values.chain(self.intraday.then(|| "--intraday".to_owned())).collect()
     }
 }
 

@@ -5,6 +5,7 @@ use protocol::synthetic::SourcePoint;
 use protocol::{Amount, InstrumentDefinition, Price, Quantity, SECOND_NS, Side, Stamp};
 
 use crate::assets::Asset;
+use crate::session::Session;
 use crate::walk::{Point, Walk};
 
 /// 2025-01-01: second 0 of all prices that are played like a recording, so that each date has its own.
@@ -49,7 +50,8 @@ impl PricePath {
         } else {
             [definition.base, definition.quote].map(|asset| Asset::named(asset.as_str()))
         };
-        let (walk, point) = Walk::new(&model, base, quote, second_of(&model, model.time));
+        let (walk, point) =
+            Walk::new(&model, base, quote, walk_second(&model, whole_seconds(model.time)));
         PricePath { model, walk, model_level: walk.level(&point) }
     }
 
@@ -74,7 +76,7 @@ impl PricePath {
     /// never offers a better price than the exact one.
     pub fn trade(&self, time: Stamp) -> SourcePoint {
         let second = self.second(time);
-        let before = self.walk.point(second - 1);
+        let before = self.walk.point(walk_second(&self.model, whole_seconds(time) - 1));
         let point = self.walk.point(second);
         let [bought, sold] = self.volumes(&before, &point, 1);
         let quantity = u64::try_from((bought + sold).0).unwrap_or(u64::MAX);
@@ -101,7 +103,7 @@ impl PricePath {
     pub fn candle(&self, from: Stamp, until: Stamp) -> GeneratedCandle {
         let first = self.point(from);
         let last = self.point(until);
-        let seconds = self.second(until).abs_diff(self.second(from));
+        let seconds = whole_seconds(until).abs_diff(whole_seconds(from));
         let [low, high] = self.walk.extremes(&first, &last);
         let [bought, sold] = self.volumes(&first, &last, seconds);
         let trades_until = |point: &Point| (point.clock * TRADES_PER_SECOND).floor() as i64;
@@ -128,7 +130,7 @@ impl PricePath {
     }
 
     fn second(&self, time: Stamp) -> i64 {
-        second_of(&self.model, time)
+        walk_second(&self.model, whole_seconds(time))
     }
 
     fn point(&self, time: Stamp) -> Point {
@@ -150,8 +152,17 @@ impl PricePath {
     }
 }
 
-fn second_of(model: &PriceModel, time: Stamp) -> i64 {
-    (time.0 / SECOND_NS).cast_signed() - (model.origin.0 / SECOND_NS).cast_signed()
+fn whole_seconds(time: Stamp) -> i64 {
+    (time.0 / SECOND_NS).cast_signed()
+}
+
+/// Converts seconds since 1970 to the second of a model's walk.
+fn walk_second(model: &PriceModel, second: i64) -> i64 {
+    let origin = whole_seconds(model.origin);
+    match Session::of_model(model) {
+        Some(session) => session.walked(second) - session.walked(origin),
+        None => second - origin,
+    }
 }
 
 /// Returns `price × numerator / denominator`, as a valid price above 0.

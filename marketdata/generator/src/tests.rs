@@ -168,3 +168,58 @@ fn filters_are_those_of_binance() {
         assert_eq!([tick.0, step.0, notional_min.0], expected, "{base}{quote}");
     }
 }
+
+/// A stock with New York's hours, whose summer time is the only change of its offset.
+fn intraday_stock(seed: u64) -> PricePath {
+    use protocol::InstrumentStatus::{Closed, Trading};
+    use protocol::calendar::{TradingCalendar, UtcOffset};
+    use protocol::command::CalendarEntry;
+
+    let mut calendar = TradingCalendar::NONE;
+    calendar.zone = protocol::Text::new("America/New_York").unwrap();
+    calendar.offsets[0].minutes = -300;
+    calendar.offsets[1] = UtcOffset { from: 1_741_503_600, minutes: -240 };
+    for (entry, (second, status)) in
+        calendar.entries.iter_mut().zip([(34_200, Trading), (57_600, Closed)])
+    {
+        *entry = CalendarEntry { weekdays: 0b1_1111, second, status };
+    }
+    let session = crate::Session::of_calendar(&calendar).unwrap();
+    path_with("ACME", "USD", |model| model.seed = seed | session.seed_bits() | PriceModel::STOCK)
+}
+
+#[test]
+fn an_intraday_stock_moves_most_in_its_session_and_trades_most_at_both_ends() {
+    // The Mondays are 2025-01-06 and 2025-06-02. In summer the session begins an hour earlier.
+    for (monday, opens) in [(5 * DAY, 14 * HOUR + 1_800), (152 * DAY, 13 * HOUR + 1_800)] {
+        let closes = opens + 6 * HOUR + 1_800;
+        let mut variances = [0.0; 2];
+        let mut volumes = [0.0; 3];
+        for path in (0..60).map(intraday_stock) {
+            for day in (0..56).filter(|day| day % 7 < 4).map(|day| monday + day * DAY) {
+                let prices =
+                    [opens, closes, opens + DAY].map(|time| path.price(at(day + time)).0 as f64);
+                variances[0] += (prices[1] / prices[0]).ln().powi(2);
+                variances[1] += (prices[2] / prices[1]).ln().powi(2);
+                for (volume, from) in
+                    volumes.iter_mut().zip([opens, opens + 3 * HOUR, closes - 1_800])
+                {
+                    let candle = path.candle(at(day + from), at(day + from + 1_800));
+                    *volume += (candle.bought + candle.sold).0 as f64;
+                }
+            }
+        }
+        let share = variances[0] / (variances[0] + variances[1]);
+        assert!((0.74..0.86).contains(&share), "{share}");
+        assert!(volumes[0] > 2.0 * volumes[1] && volumes[2] > 2.0 * volumes[1], "{volumes:?}");
+    }
+}
+
+#[test]
+fn the_walk_of_an_intraday_stock_never_goes_back_and_keeps_its_yearly_length() {
+    let session = crate::Session::of_model(intraday_stock(1).model()).unwrap();
+    let first = (ORIGIN.0 / SECOND_NS).cast_signed();
+    let walked = Vec::from_iter((0..=364 * 48).map(|step| session.walked(first + step * 1_800)));
+    assert!(walked.is_sorted());
+    assert_eq!(walked[walked.len() - 1] - walked[0], 364 * DAY);
+}

@@ -14,8 +14,8 @@ use protocol::mirror::{MirrorPolicy, UpdateMirror};
 use protocol::rules::LEADER_SLOT;
 use protocol::synthetic::PlayTrades;
 use protocol::{
-    AccountId, Event, InstrumentId, InstrumentStatus, OrderId, Record, RejectReason, Sequence,
-    Stamp,
+    AccountId, Event, InstrumentId, InstrumentStatus, MILLISECOND_NS, OrderId, Record,
+    RejectReason, Sequence, Stamp,
 };
 use tracing::warn;
 
@@ -54,6 +54,26 @@ pub(crate) struct Mirror {
     pub(crate) update_id: u64,
     /// Used only in a cluster.
     pub(crate) position: PositionTracker,
+}
+
+impl Mirror {
+    /// The calendar, if the engine computes the book and holds its auctions.
+    pub(crate) fn stock_calendar(&self) -> Option<&TradingCalendar> {
+        self.calendar.as_deref().filter(|calendar| self.points.is_some() && calendar.has_sessions())
+    }
+
+    /// Whether a stock needs no data from this time on, because its session has ended.
+    pub(crate) fn is_closed_after(&self, time: Stamp) -> bool {
+        self.stock_calendar()
+            .is_some_and(|calendar| !calendar.is_trading_at(Stamp(time.0 + MILLISECOND_NS)))
+    }
+
+    /// Whether a trade at this time would end the opening auction.
+    pub(crate) fn awaits_first_trade(&self, time: Stamp) -> bool {
+        let status = self.definition.as_ref().map(|definition| definition.status);
+        status == Some(InstrumentStatus::OpeningAuction)
+            && self.stock_calendar().is_some_and(|calendar| calendar.is_trading_at(time))
+    }
 }
 
 /// A source message that has been submitted and not yet applied to the local book.
@@ -145,10 +165,9 @@ impl ExchangeState {
                 self.incomplete
                     .extend((!is_own && it.status == InstrumentStatus::Trading).then_some(listing));
             }
-            Event::TradingCalendarSet(set) => {
-                let Some(listing) = listing(set.instrument) else { return };
-                self.mirrors[listing].calendar = Some(Box::new(set.calendar));
-                self.next_phase = Stamp(0);
+            Event::TradingCalendarSet(set) => self.set_calendar(set.instrument, set.calendar),
+            Event::CalendarSet(set) => {
+                self.set_calendar(set.instrument, TradingCalendar::weekly_in_utc(set.entries));
             }
             Event::GatewayAdmitted(it) if it.slot == LEADER_SLOT => {
                 let origin =
@@ -189,6 +208,13 @@ impl ExchangeState {
                 .for_each(|contract| contract.restore(it)),
             _ => {}
         }
+    }
+
+    fn set_calendar(&mut self, instrument: InstrumentId, calendar: TradingCalendar) {
+        let Some(&listing) = self.listings.get(&instrument) else { return };
+        self.mirrors[listing].calendar =
+            (calendar != TradingCalendar::NONE).then(|| Box::new(calendar));
+        self.next_phase = Stamp(0);
     }
 
     fn follow_position(&mut self, change: &PositionChanged) {

@@ -25,6 +25,7 @@ use crate::margins::{Margins, Move};
 use crate::points::{PointQueue, begins_points};
 use crate::source::SourceBook;
 use crate::status::{MirrorStatus, lock};
+use crate::venue_rules::VenueRules;
 
 /// The longest sleep while waiting for the node, and while idle.
 const WAIT: Duration = Duration::from_millis(1);
@@ -203,7 +204,8 @@ impl Mirrors {
                 contract.skip_marks();
             }
         }
-        if update.is_of_contract() {
+        // A stock keeps its last price overnight, for its auctions.
+        if update.is_of_contract() || (update.is_gap() && mirror.is_closed_after(update.time)) {
             return Ok(());
         }
         if !update.changes.is_empty() && std::mem::replace(&mut mirror.is_in_gap, update.is_gap()) {
@@ -231,9 +233,15 @@ impl Mirrors {
             Some(Change::Lost { reason }) if !is_interrupted && !mirror.is_halted => {
                 self.withdraw(update.listing, reason, false)
             }
-            Some(Change::Gap) if !is_interrupted => self.withdraw(update.listing, NO_DATA, false),
+            Some(Change::Gap) if !is_interrupted => {
+                let is_stock = mirror.stock_calendar().is_some();
+                self.withdraw(update.listing, NO_DATA, is_stock)
+            }
             // A replay that begins in a gap must not open the market for a moment.
-            _ if starts_over(update) && next.is_some_and(|it| continues(it) && it.is_gap()) => {
+            _ if starts_over(update)
+                && mirror.stock_calendar().is_none()
+                && next.is_some_and(|it| continues(it) && it.is_gap()) =>
+            {
                 Ok(())
             }
             _ if next.is_some_and(continues) && mirror.book.has_unsent_trade() => Ok(()),
@@ -414,6 +422,9 @@ impl Mirrors {
         match () {
             () if self.is_interrupted() || starts_over(update) => Timing::OnTime,
             () if self.reaches_orders(update) => Timing::ReachesOrders,
+            () if mirror.is_some_and(|own| own.awaits_first_trade(update.time)) => {
+                Timing::ReachesOrders
+            }
             () if new_tick(update).is_some() => Timing::OnTime,
             () if is_at_gap || update.is_of_contract() || has_marks() => Timing::OnTime,
             () if points.has_room_for(update) => Timing::Ahead,
@@ -599,7 +610,10 @@ impl Mirrors {
             let Some((local, policy)) = mirror.definition.as_deref().zip(mirror.policy) else {
                 continue;
             };
-            let definition = rules.applied_to(local, policy.withdrawn_status);
+            // A definition cannot change the status of an instrument with a calendar.
+            let halt = rules.halt.filter(|_| mirror.calendar.is_none());
+            let definition =
+                VenueRules { halt, ..*rules }.applied_to(local, policy.withdrawn_status);
             if definition == *local {
                 rules.definition = None;
             } else if is_settled {

@@ -1,4 +1,4 @@
-//! Generated prices in place of a file: one trade a second for each symbol, and one a minute while its market is closed.
+//! Generated prices in place of a file: one trade a second for each symbol, unless its market is closed.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -19,11 +19,12 @@ pub struct GeneratedPrices {
 }
 
 impl GeneratedPrices {
-    /// Whether the calendar takes no orders throughout the minute that begins now.
-    fn is_closed(&self, minute: Stamp) -> bool {
+    /// Whether the calendar takes no orders from now to the end of the minute.
+    fn is_closed(&self, now: Stamp) -> bool {
+        let last = Stamp((now.minute() + 1) * MINUTE_NS - 1);
         self.calendar.as_ref().is_some_and(|calendar| {
-            let has_change = calendar.status_due(minute, Stamp(minute.0 + MINUTE_NS - 1)).is_some();
-            !has_change && calendar.status_at(minute).is_some_and(|status| !status.accepts_orders())
+            let has_change = calendar.status_due(now, last).is_some();
+            !has_change && calendar.status_at(now).is_some_and(|status| !status.accepts_orders())
         })
     }
 }
@@ -51,9 +52,12 @@ impl Part for GeneratedTrades {
         let steps = times.flat_map(move |time| (0..count).map(move |index| (Stamp(time), index)));
         Ok(Box::new(steps.filter_map(move |(time, listing)| {
             let prices = &self.prices[listing];
-            if time.0.is_multiple_of(MINUTE_NS) {
+            let was_closed = is_closed[listing];
+            if time.0.is_multiple_of(MINUTE_NS) || time == self.span.start {
                 is_closed[listing] = prices.is_closed(time);
-            } else if is_closed[listing] && time.0 + SECOND_NS < self.span.end.0 {
+            }
+            // The update at the close keeps the recording going until the closing auction has ended.
+            if was_closed && is_closed[listing] {
                 return None;
             }
             let SourcePoint { taker, price, quantity, .. } = prices.path.trade(time);

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
-use feed::update::{Detail, Listing, MarketUpdate};
-use protocol::Stamp;
+use feed::update::{Change, Detail, Listing, MarketUpdate};
+use protocol::calendar::TradingCalendar;
 use protocol::synthetic::BookShape;
+use protocol::{DAY_NS, Stamp};
 
 use crate::archives::Archives;
 use crate::captured::CaptureFiles;
@@ -25,11 +26,15 @@ use crate::generated::{GeneratedPrices, GeneratedTrades};
 use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, UpdateIterator};
 use crate::path::{Expanded, with_depth};
+use crate::sessions::{self, Calendars, InSessions};
 use crate::symbol::{Options, assets, is_same, multiplier_in};
 use crate::ticks::{TickChanges, TickFinder};
 
 /// The maximum number of symbols that an error message lists.
 const NAMED_MAX: usize = 20;
+/// The data that is compared with a calendar: that of the first week, up to this many updates.
+const COMPARED_NS: u64 = 7 * DAY_NS;
+const COMPARED_MAX: usize = 1_000_000;
 
 /// A recorded market. Its files must stay as they are while it is in use.
 pub struct Recording {
@@ -42,6 +47,8 @@ pub struct Recording {
     has_mixed_books: bool,
     /// `None` unless mark prices and funding rates are played.
     contracts: Option<Arc<ContractFiles>>,
+    /// Empty unless a listing is a stock.
+    calendars: Calendars,
     warnings: Vec<String>,
     caveats: Vec<String>,
 }
@@ -75,6 +82,7 @@ impl Recording {
             shape,
             has_mixed_books: false,
             contracts: None,
+            calendars: Vec::new(),
             warnings: Vec::new(),
             caveats: caveats::of(&listings, std::iter::empty()),
             parts: vec![NamedPart {
@@ -97,7 +105,53 @@ impl Recording {
     /// Returns the last time that the files cover, if that is known without playing them.
     pub fn end(&self) -> Option<Stamp> {
         let ends = self.parts.iter().map(|it| it.part.end());
-        ends.collect::<Option<Vec<_>>>()?.into_iter().max().map(Stamp)
+        let end = Stamp(ends.collect::<Option<Vec<_>>>()?.into_iter().max()?);
+        let stocks = self.calendars.iter().zip(&self.listings);
+        let closes = stocks.filter_map(|(calendar, listing)| {
+            Some(sessions::end_with_auction(calendar.as_ref()?, listing, end))
+        });
+        Some(closes.max().unwrap_or(end))
+    }
+
+    /// Of the first minutes in which the chosen listings have data, the percentage with continuous trading.
+    pub fn percent_in_sessions(
+        &self,
+        calendar: &TradingCalendar,
+        is_chosen: impl Fn(usize) -> bool,
+    ) -> Result<usize> {
+        let updates = MergedUpdates::new(self.lanes(self.start, None)?, self.listings.len());
+        let chosen =
+            updates.flatten().take(COMPARED_MAX).filter(|update| is_chosen(update.listing));
+        let mut minutes = BTreeMap::new();
+        let mut first = Stamp::NEVER;
+        for update in chosen {
+            first = first.min(update.time);
+            if update.time.0 >= first.0 + COMPARED_NS {
+                break;
+            }
+            let until = match update.changes.last() {
+                Some(Change::Candle(candle)) => candle.until,
+                _ => update.time,
+            };
+            let is_inside = || sessions::trading_time(calendar, update.time, until).is_some();
+            minutes.entry(update.time.minute()).or_insert_with(is_inside);
+        }
+        let inside = minutes.values().filter(|is_inside| **is_inside).count();
+        Ok((100 * inside).checked_div(minutes.len()).unwrap_or(100))
+    }
+
+    /// Plays the candles of these listings inside their sessions, and the last closing auction after them.
+    pub fn set_calendars(&mut self, calendars: Calendars) -> Result<()> {
+        assert_eq!(calendars.len(), self.listings.len());
+        self.calendars = calendars;
+        let first = self.open_parts(Stamp(0), None)?.next();
+        self.start = first.transpose()?.map_or(self.start, |update| update.time);
+        Ok(())
+    }
+
+    /// Adds a warning about what a bot will see, as whole sentences.
+    pub fn add_caveat(&mut self, caveat: String) {
+        self.caveats.push(caveat);
     }
 
     /// Returns warnings for the user: data that was sorted or left out, and damage that will end the replay.
@@ -167,6 +221,11 @@ impl Recording {
         {
             updates = Box::new(Expanded::new(updates, &self.listings, self.seed, played_from));
         }
+        if let Some(time) = self.end().filter(|_| !self.calendars.is_empty()) {
+            // An update without changes keeps the market going until its closing auction has ended.
+            updates =
+                Box::new(updates.chain([Ok(MarketUpdate { time, ..MarketUpdate::default() })]));
+        }
         let mut lanes = vec![Lane::of_all(updates, count)];
         let Some(contracts) = &self.contracts else { return Ok(MergedUpdates::new(lanes, count)) };
         lanes.extend(contracts.updates().into_iter().map(|it| Lane::of_all(it, count)));
@@ -183,6 +242,12 @@ impl Recording {
         let lanes = self.parts.iter().map(|it| {
             let listings = it.part.listings();
             let has_trades = listings.iter().any(|listing| listing.detail == Detail::Trades);
+            let calendar_of = |index: &Option<usize>| self.calendars.get((*index)?)?.clone();
+            let calendars = Calendars::from_iter(it.listing_indices.iter().map(calendar_of));
+            let updates_from = |from| {
+                let recorded = Arc::clone(&it.part).updates(from)?;
+                anyhow::Ok(InSessions::wrap(recorded, listings, calendars))
+            };
             // No part can seek to the candle that is open at a time.
             let flow: UpdateIterator = match played_from.filter(|_| has_trades) {
                 Some(played_from) => {
@@ -192,14 +257,9 @@ impl Recording {
                                 .map_or(Vec::new(), |index| self.listings[index].ticks.clone()),
                             ..own.clone()
                         });
-                    with_depth(
-                        Arc::clone(&it.part).updates(0)?,
-                        with_ticks,
-                        self.shape,
-                        played_from,
-                    )
+                    with_depth(updates_from(0)?, with_ticks, self.shape, played_from)
                 }
-                None => Arc::clone(&it.part).updates(from.0)?,
+                None => updates_from(from.0)?,
             };
             let is_played = move |it: &Result<MarketUpdate>| {
                 is_futures || !it.as_ref().is_ok_and(MarketUpdate::is_of_contract)
@@ -265,6 +325,7 @@ impl Recording {
             shape: options.shape,
             has_mixed_books: false,
             contracts: None,
+            calendars: Vec::new(),
             warnings: Vec::new(),
             caveats: Vec::new(),
         };

@@ -24,38 +24,17 @@ impl Hours {
     }
 
     /// The parts of this time with continuous trading.
-    pub(crate) fn sessions(
-        &self,
-        mut from: Stamp,
-        until: Stamp,
-    ) -> impl Iterator<Item = Range<Stamp>> {
-        std::iter::from_fn(move || {
-            let start = self.first_moment(from, true).filter(|start| *start < until)?;
-            from = self.first_moment(start, false).map_or(until, |end| end.min(until));
-            Some(start..from)
-        })
+    pub(crate) fn sessions(&self, from: Stamp, until: Stamp) -> impl Iterator<Item = Range<Stamp>> {
+        let whole = (self.0.is_none() && from < until).then_some(from..until);
+        self.0.iter().flat_map(move |calendar| calendar.sessions(from, until)).chain(whole)
     }
 
     /// The last moment of trading up to this one.
     pub(crate) fn last_open(&self, moment: Stamp) -> Stamp {
-        if self.is_open(moment) {
+        if self.0.as_ref().is_none_or(|calendar| calendar.is_trading_at(moment)) {
             return moment;
         }
         let earliest = Stamp(moment.0.saturating_sub(CLOSED_MAX_NS));
         self.sessions(earliest, moment).last().map_or(moment, |session| session.end)
-    }
-
-    fn is_open(&self, moment: Stamp) -> bool {
-        self.0
-            .as_ref()
-            .is_none_or(|calendar| calendar.status_at(moment) == Some(InstrumentStatus::Trading))
-    }
-
-    fn first_moment(&self, from: Stamp, is_open: bool) -> Option<Stamp> {
-        if self.is_open(from) == is_open {
-            return Some(from);
-        }
-        let is_wanted = |status| (status == InstrumentStatus::Trading) == is_open;
-        Some(self.0.as_ref()?.next_change(from, is_wanted)?.at)
     }
 }

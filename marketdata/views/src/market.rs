@@ -536,6 +536,11 @@ impl Instrument {
         }
     }
 
+    /// Whether its symbol is that of one asset, and not of a pair.
+    pub fn is_stock(&self) -> bool {
+        self.symbol() == self.definition.base.as_str()
+    }
+
     pub fn has_generated_prices(&self) -> bool {
         self.price_model.is_some()
     }
@@ -662,6 +667,10 @@ impl Instrument {
     /// between.
     fn enter_status(&mut self, stamp: Stamp) {
         self.is_delisted &= self.definition.status == InstrumentStatus::Break;
+        // A start closes the days that it has missed. Their sessions still get candles.
+        if self.price_model.as_ref().is_some_and(|set| set.model.is_stock()) {
+            self.note_pause(stamp);
+        }
         self.candles.stops.enter(self.definition.status, stamp.max(self.candles.latest()));
         let is_collecting = self.auction.is_some_and(|auction| auction.is_collecting);
         if self.definition.status.is_auction() && !is_collecting {

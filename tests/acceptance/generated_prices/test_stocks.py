@@ -79,6 +79,18 @@ def test_an_exchange_that_is_no_demo_runs_on_simulated_time(binary, tmp_path):
         trade_over_a_weekend(Market(exchange))
 
 
+def test_christmas_is_closed_and_its_eve_ends_early(binary, tmp_path):
+    with demo(binary, tmp_path / "data", *SIMULATED, "--from=2025-12-24T17:30") as exchange:
+        market = Market(exchange)
+        assert market.run_until("2025-12-24 12:59")["status"] == "TRADING"
+        closed = market.run_until("2025-12-24 13:15")
+        assert (closed["status"], closed["tradingDay"]["date"]) == ("CLOSED", "2025-12-26")
+        next_update = datetime.fromtimestamp(market.admin("GET", "clock")["next"] / 1000, NEW_YORK)
+        assert f"{next_update:%m-%d %H:%M}" == "12-26 09:00"
+        assert market.run_until("2025-12-25 12:00")["status"] == "CLOSED"
+        assert market.run_until("2025-12-26 09:31")["status"] == "TRADING"
+
+
 def test_the_past_has_candles_only_in_trading_hours_and_the_volatility_of_a_stock(binary, tmp_path):
     with demo(binary, tmp_path / "data", *SIMULATED) as exchange:
         market = Market(exchange)

@@ -81,6 +81,8 @@ mod socket;
 mod sockets;
 mod staleness;
 mod standby;
+mod stock_candles;
+mod stock_edits;
 mod tls;
 mod top;
 mod trading_hours;
