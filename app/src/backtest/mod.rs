@@ -108,7 +108,7 @@ fn check_paths(options: &Backtest) -> Result<()> {
         "two of --report, --json and --csv name the same file: give each its own"
     );
     if let Some(data) = options.data.as_ref().filter(|it| it.exists()) {
-        let is_empty = fs::read_dir(data).is_ok_and(|mut it| it.next().is_none());
+        let is_empty = node::is_empty_folder(data);
         ensure!(is_empty, "--data {}: a backtest needs a new or empty folder", data.display());
     }
     Ok(())

@@ -178,6 +178,7 @@ fn prepare(
 ) -> Result<(Nodes, String)> {
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;
+    ::node::ignore_in_git(folder);
     let before = folder.join("node-1.toml");
     let mut venue = if before.exists() {
         Venue::of_file(&before)?.continued(market)?

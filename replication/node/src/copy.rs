@@ -26,6 +26,7 @@ use store::{
 };
 use tracing::warn;
 
+use crate::gitignore;
 use crate::offline::Folder;
 use crate::pipeline::panics;
 use crate::seal::copy_key;
@@ -76,10 +77,13 @@ pub(crate) fn copy_as(
     into: &Path,
     identity: Identity,
 ) -> Result<u64> {
-    let is_free = fs::read_dir(into).map_or(!into.exists(), |mut files| files.next().is_none());
+    let is_free = !into.exists() || gitignore::is_empty_folder(into);
     ensure!(is_free, "{} is not empty: name a new or empty folder for the copy", into.display());
     let new = StagingFolder::begin(into)?;
     let sequence = fill(from, data, part, &new.0, identity)?;
+    // Only an empty folder can be replaced.
+    let _ = fs::rename(into.join(gitignore::FILE_NAME), new.0.join(gitignore::FILE_NAME));
+    gitignore::ignore_in_git(&new.0);
     new.finish(into)?;
     Ok(sequence)
 }

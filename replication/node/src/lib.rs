@@ -12,6 +12,7 @@
 mod cluster;
 mod copy;
 mod flags;
+mod gitignore;
 mod node;
 pub mod offline;
 mod options;
@@ -33,6 +34,7 @@ pub use cluster::snapshot_transfer::LogGap;
 pub use cluster::status::ClusterStatus;
 pub use cluster::view::ClusterView;
 pub use copy::{CopyRange, copy};
+pub use gitignore::{ignore_in_git, is_empty_folder};
 pub use node::Node;
 pub use options::NodeOptions;
 pub use pipeline::apply::Apply;

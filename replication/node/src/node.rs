@@ -73,6 +73,9 @@ impl Node {
             true => None,
             false => Some(Lock::acquire_soon(&options.data)?),
         };
+        if lock.is_some() {
+            crate::ignore_in_git(&options.data);
+        }
         let storage = &options.storage;
         let has_lost_its_log =
             NodeFile::exists(&options.data) && DataDir::existing(&options.data).is_err();
