@@ -14,12 +14,13 @@ use crate::arguments::{
 use crate::backtest::Backtest;
 use crate::data_folder::{DataFolder, DataFolderAnd};
 use crate::markets::{Market, Markets};
+use crate::running_exchange::RunningExchange;
 use crate::{help, steer, tips};
 
 const ORDER_HELP: &str = "Data folder, and an order id (7 or #7) or a client order id; write a numeric client \
                           order id as `id:7`";
 
-/// An exchange simulator with Binance's Spot and USD-M futures APIs, for testing trading bots
+/// An exchange simulator for stocks and crypto, with FIX and Binance's Spot and USD-M futures APIs
 #[derive(Debug, Parser)]
 #[command(name = "outcry", version, arg_required_else_help = true)]
 #[command(help_template = help::template(Command::augment_subcommands(clap::Command::new("outcry"))))]
@@ -35,7 +36,9 @@ impl Cli {
     pub fn parse_or_exit() -> Cli {
         Cli::try_parse().unwrap_or_else(|error| {
             let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
-            tips::add(error, &Cli::command(), &Vec::from_iter(words)).exit()
+            let words = Vec::from_iter(words);
+            let error = help::shortened(error, Cli::command(), &words);
+            tips::add(error, &Cli::command(), &words, &RunningExchange::find).exit()
         })
     }
 
@@ -307,12 +310,32 @@ mod tests {
     }
 
     #[test]
+    fn the_short_help_fits_a_screen_and_its_commands_parse() {
+        for words in [&["-h"][..], &["serve", "-h"], &[]] {
+            let words = Vec::from_iter(words.iter().map(|word| (*word).to_owned()));
+            let error =
+                Cli::command().no_binary_name(true).try_get_matches_from(&words).unwrap_err();
+            let text = help::shortened(error, Cli::command(), &words).to_string();
+            assert!(text.lines().count() <= 40, "{text}");
+            assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
+            for topic in ["--demo", "stocks", "bot", "drill", "market data"] {
+                assert!(text.contains(topic), "{topic} in:\n{text}");
+            }
+            for line in text.lines().filter(|line| line.starts_with("  outcry ")) {
+                let command = line.trim().split("  ").next().unwrap();
+                let parsed = Cli::try_parse_from(command.split(' '));
+                assert!(parsed.err().is_none_or(|error| !error.use_stderr()), "{command}");
+            }
+        }
+    }
+
+    #[test]
     fn a_corrected_line_has_no_secret() {
         let line =
             "outcry demo --set admin.token=hunter2 --set report.url=postgres://a:hunter2@db.test";
         let words = Vec::from_iter(line.split(' ').map(str::to_owned));
         let error = Cli::try_parse_from(&words).unwrap_err();
-        let text = tips::add(error, &Cli::command(), &words[1..]).to_string();
+        let text = tips::add(error, &Cli::command(), &words[1..], &|| None).to_string();
         assert!(
             text.contains(
                 "`outcry serve --demo --set admin.token=… --set report.url=postgres://…`"

@@ -1,6 +1,12 @@
-//! The layout of the help: commands grouped by task, which clap cannot do by itself, and an example for each.
+//! The layout of the help: commands grouped by task, which clap cannot do by itself, and an example for each. `-h` shows
+//! only what a newcomer needs.
+
+use clap::error::ErrorKind;
 
 pub(crate) const WIDTH_MAX: usize = 100;
+
+const SHORT_HELP: &str = include_str!("help/outcry.txt");
+const SHORT_SERVE_HELP: &str = include_str!("help/serve.txt");
 
 /// Headings and their commands. A command that is missing here is missing from the help.
 pub(crate) const GROUPS: &[(&str, &[&str])] = &[
@@ -32,6 +38,7 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
 /// A command with subcommands shows the examples of all of them.
 const EXAMPLES: &[&str] = &[
     "serve --demo --symbols ARBUSDT,default --feed generated",
+    "serve --demo --stocks",
     "serve --stocks",
     "serve --config exchange.toml --pin",
     "cluster --demo",
@@ -88,6 +95,17 @@ const EXAMPLES: &[&str] = &[
     "completions bash",
 ];
 
+/// Replaces the help that `outcry`, `outcry -h` or `outcry serve -h` would print.
+pub(crate) fn shortened(error: clap::Error, root: clap::Command, words: &[String]) -> clap::Error {
+    let is_short = error.kind() == ErrorKind::DisplayHelp && words.iter().any(|word| word == "-h");
+    if !is_short && !words.is_empty() {
+        return error;
+    }
+    let root = root.override_help(SHORT_HELP).no_binary_name(true);
+    let root = root.mut_subcommand("serve", |serve| serve.override_help(SHORT_SERVE_HELP));
+    root.try_get_matches_from(words).err().unwrap_or(error)
+}
+
 /// The examples of a command such as `drill` or `drill bot`.
 pub(crate) fn examples_of(command: &str) -> impl Iterator<Item = &'static str> {
     let start = format!("{command} ");
@@ -113,7 +131,7 @@ pub(crate) fn template(root: clap::Command) -> String {
         GROUPS.iter().flat_map(|(_, names)| names.iter().map(|name| name.len())).max().unwrap_or(0);
     let mut text = format!(
         "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{heading}Try this first:{heading:#}\n  \
-         {literal}outcry serve --demo{literal:#}\n"
+         {literal}outcry serve --demo{literal:#}\n  {literal}outcry serve --demo --stocks{literal:#}\n"
     );
     for (title, names) in GROUPS {
         text += &format!("\n{heading}{title}:{heading:#}\n");

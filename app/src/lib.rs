@@ -26,6 +26,7 @@ pub mod replay;
 pub mod report;
 mod report_check;
 pub mod report_query;
+mod running_exchange;
 mod scenario_rules;
 pub mod serve;
 pub mod signals;

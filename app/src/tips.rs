@@ -1,5 +1,6 @@
 //! The next step after a command line that cannot be parsed. A corrected line is proposed only if the parser accepts it.
 
+use std::cell::LazyCell;
 use std::path::Path;
 
 use bot_runner::start_advice;
@@ -8,7 +9,9 @@ use cli_support::escape::escaped;
 use cli_support::text::command_line;
 use config::SETTINGS;
 
+use crate::arguments::Settings;
 use crate::help;
+use crate::running_exchange::RunningExchange;
 
 /// Commands that other programs have, and ours for the same purpose. The first that fits counts.
 const SYNONYMS: &[(&str, &str)] = &[
@@ -16,6 +19,12 @@ const SYNONYMS: &[(&str, &str)] = &[
     ("start", "serve --demo"),
     ("start", "serve"),
     ("up", "serve --demo"),
+    ("stocks", "serve --demo --stocks"),
+    ("--stocks", "serve --demo --stocks"),
+    ("halt", "phase halt"),
+    ("resume", "phase resume"),
+    ("open", "phase trading"),
+    ("close", "phase closed"),
     ("--demo", "serve --demo"),
     ("run --demo", "serve --demo"),
     ("run", "exec"),
@@ -47,6 +56,8 @@ const FLAG_SYNONYMS: &[(&str, &str)] = &[
 /// Flags for what these commands always do.
 const NEEDLESS_FLAGS: &[(&str, &str)] =
     &[("exec", "--isolate"), ("exec", "--demo"), ("requests", "--follow"), ("requests", "-f")];
+/// The examples of these commands name a symbol, an asset or an account.
+const EXCHANGE_COMMANDS: [&str; 4] = ["move", "phase", "deposit", "state"];
 const STOP_WORDS: [&str; 4] = ["stop", "down", "kill", "shutdown"];
 /// clap also suggests commands that share only a few letters, such as `restore` for `stop`.
 const TYPOS_MAX: usize = 2;
@@ -56,8 +67,14 @@ const SEPARATORS_TRIED_MAX: usize = 32;
 /// The words after the program's name.
 type Line = Vec<String>;
 
-pub(crate) fn add(mut error: clap::Error, root: &clap::Command, words: &[String]) -> clap::Error {
-    if let Some(tip) = error.use_stderr().then(|| tip(&error, root, words)).flatten() {
+/// `find` is called only if the tip depends on the running exchange.
+pub(crate) fn add(
+    mut error: clap::Error,
+    root: &clap::Command,
+    words: &[String],
+    find: &dyn Fn() -> Option<RunningExchange>,
+) -> clap::Error {
+    if let Some(tip) = error.use_stderr().then(|| tip(&error, root, words, find)).flatten() {
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::SuggestedArg);
         let tip = escaped(&tip).to_string();
@@ -66,7 +83,21 @@ pub(crate) fn add(mut error: clap::Error, root: &clap::Command, words: &[String]
     error
 }
 
-fn tip(error: &clap::Error, root: &clap::Command, words: &[String]) -> Option<String> {
+fn tip(
+    error: &clap::Error,
+    root: &clap::Command,
+    words: &[String],
+    find: &dyn Fn() -> Option<RunningExchange>,
+) -> Option<String> {
+    let running = LazyCell::new(find);
+    let adapted = |example: &str| {
+        let is_about_exchange =
+            EXCHANGE_COMMANDS.iter().any(|command| example.starts_with(command));
+        match is_about_exchange.then(|| running.as_ref()).flatten() {
+            Some(running) => running.adapted(example),
+            None => example.to_owned(),
+        }
+    };
     let (command, depth) = deepest_command(root, words);
     let name = words[..depth].join(" ");
     let next = words.get(depth).map_or("", String::as_str);
@@ -80,11 +111,20 @@ fn tip(error: &clap::Error, root: &clap::Command, words: &[String]) -> Option<St
         );
     }
     let first_accepted = |lines: Vec<Line>| lines.into_iter().find(|line| is_accepted(root, line));
-    let other_commands = other_commands(command, words, depth);
+    // With more words, the user has named the symbol or the account.
+    let synonym = |right: &str| if words.len() == 1 { adapted(right) } else { right.to_owned() };
+    let other_commands = other_commands(command, (words, depth), synonym);
     if let Some(line) = first_accepted(other_commands.clone()) {
         return Some(format!("try {}", shown(&line)));
     }
     if let Some(line) = first_accepted(corrected_arguments(error, &name, words)) {
+        return Some(format!("try {}", shown(&line)));
+    }
+    // Both may be wrong, as in `start stocks`.
+    if let Some(line) = other_commands.first()
+        && let Err(next) = root.clone().no_binary_name(true).try_get_matches_from(line)
+        && let Some(line) = first_accepted(corrected_arguments(&next, &line[0], line))
+    {
         return Some(format!("try {}", shown(&line)));
     }
     if command.get_arguments().any(clap::Arg::is_last_set)
@@ -103,7 +143,17 @@ fn tip(error: &clap::Error, root: &clap::Command, words: &[String]) -> Option<St
     // The command that was meant may lack an argument.
     let meant = other_commands.first().map(|line| line[..deepest_command(root, line).1].join(" "));
     match help::examples_of(meant.as_ref().unwrap_or(&name)).next() {
-        Some(example) => Some(format!("an example is `outcry {example}`")),
+        Some(example)
+            if name == "feed watch"
+                && let Some(running) = running.as_ref().filter(|running| running.is_stock) =>
+        {
+            let RunningExchange { url, symbol, .. } = running;
+            Some(format!(
+                "for a stock's book, run `curl -s '{url}/feed/v1/book?symbol={symbol}&limit=5'`. This command follows \
+                 crypto venues, as in `outcry {example}`"
+            ))
+        }
+        Some(example) => Some(format!("an example is `outcry {}`", adapted(example))),
         None if depth == 0 => Some("`outcry --help` lists the commands".to_owned()),
         None => None,
     }
@@ -134,12 +184,16 @@ fn replaced(words: &[String], start: usize, count: usize, new: &[&str]) -> Line 
 }
 
 /// Lines with a synonym, with a command's missing parent, or without a typo in the command.
-fn other_commands(command: &clap::Command, words: &[String], depth: usize) -> Vec<Line> {
+fn other_commands(
+    command: &clap::Command,
+    (words, depth): (&[String], usize),
+    synonym: impl Fn(&str) -> String,
+) -> Vec<Line> {
     let mut lines = Vec::new();
     for (wrong, right) in SYNONYMS {
         let wrong = Vec::from_iter(wrong.split(' '));
         if depth <= wrong.len() && words.get(..wrong.len()).is_some_and(|start| start == wrong) {
-            lines.push(replaced(words, 0, wrong.len(), &Vec::from_iter(right.split(' '))));
+            lines.push(replaced(words, 0, wrong.len(), &Vec::from_iter(synonym(right).split(' '))));
         }
     }
     let Some(word) = words.get(depth) else { return lines };
@@ -227,6 +281,16 @@ fn with_separator(words: &[String], depth: usize) -> Vec<Line> {
     };
     let places = (depth..words.len()).filter(|at| !words[*at].starts_with('-'));
     places.filter_map(before).take(SEPARATORS_TRIED_MAX).collect()
+}
+
+/// A command for the exchange that these settings name.
+pub(crate) fn command_for(words: &[&str], settings: &Settings) -> String {
+    let mut line = Line::from_iter(words.iter().map(|word| (*word).to_owned()));
+    for (flag, path) in [("--config", &settings.config), ("--data", &settings.data)] {
+        line.extend(path.iter().flat_map(|path| [flag.to_owned(), path.display().to_string()]));
+    }
+    line.extend(settings.set.iter().flat_map(|setting| ["--set".to_owned(), setting.clone()]));
+    shown(&line)
 }
 
 /// The line for a shell. Its secrets are left out, because the error may go to a log.

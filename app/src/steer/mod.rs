@@ -13,10 +13,12 @@ use cli_support::text::{choices, decimal};
 use markets::demo_account::ACCOUNT;
 use protocol::Amount;
 use protocol::instrument::AssetName;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::arguments::Settings;
 use crate::contact::{AdminClient, Rejected};
+use crate::running_exchange::RunningExchange;
+use crate::tips::command_for;
 use crate::which_exchange::{Purpose, Role};
 pub use fault::{Fault, fault};
 pub use phase::{Phase, phase};
@@ -28,7 +30,7 @@ const WATCH: Purpose = Purpose::Watch(Role::Primary);
 
 #[derive(Debug, Args)]
 pub struct Deposit {
-    /// Funds to add, as in USDT=1000; the futures wallet is USDT.F
+    /// Funds to add, as in USD=1000 or USDT=1000; the futures wallet is USDT.F
     #[arg(required = true, value_name = "ASSET=AMOUNT", value_delimiter = ',')]
     #[arg(value_parser = bot_runner::account::funds)]
     funds: Vec<(AssetName, Amount)>,
@@ -52,8 +54,11 @@ pub fn deposit(args: &Deposit, out: &mut dyn Write) -> Result<()> {
         client.request("POST", "deposits", &body).map_err(|error| {
             let is_unknown =
                 error.downcast_ref::<Rejected>().is_some_and(|rejected| rejected.status == 404);
-            let advice =
-                if is_unknown { advice_for_unknown_name(&client, &args.account) } else { None };
+            let advice = if is_unknown {
+                advice_for_unknown_name(&client, args, (*asset, *amount))
+            } else {
+                None
+            };
             let advice = advice.map(|advice| format!(": {advice}")).unwrap_or_default();
             anyhow!("cannot deposit {asset}: {error:#}{advice}")
         })?;
@@ -63,14 +68,33 @@ pub fn deposit(args: &Deposit, out: &mut dyn Write) -> Result<()> {
 }
 
 /// Either the account or the asset is unknown.
-fn advice_for_unknown_name(client: &AdminClient, account: &str) -> Option<String> {
+fn advice_for_unknown_name(
+    client: &AdminClient,
+    args: &Deposit,
+    (asset, amount): (AssetName, Amount),
+) -> Option<String> {
     let accounts = client.get("accounts").ok()?;
     let names = accounts.as_array()?.iter().filter_map(|entry| entry["name"].as_str());
-    if names.clone().any(|name| name == account) {
-        return Some("no symbol has it; to create it, add --new-asset".to_owned());
+    let has_account = names.clone().any(|name| name == args.account);
+    let advice = if has_account {
+        "no symbol has it; to create it, add --new-asset".to_owned()
+    } else if args.account == ACCOUNT {
+        format!("name the account with --account; {}", choices(ACCOUNT, names))
+    } else {
+        return Some(choices(&args.account, names));
+    };
+    let Some(running) = RunningExchange::of(client) else { return Some(advice) };
+    let is_held = |account: &Value| {
+        let mut balances = account["balances"].as_array().into_iter().flatten();
+        balances.any(|balance| balance["asset"] == asset.as_str())
+    };
+    let is_known = !has_account && accounts.as_array()?.iter().any(is_held);
+    let funds =
+        format!("{}={}", if is_known { asset.as_str() } else { &running.quote }, decimal(amount));
+    let account = if has_account { &args.account } else { &running.account };
+    let mut words = vec!["deposit", &funds];
+    if account != ACCOUNT {
+        words.extend(["--account", account]);
     }
-    if account == ACCOUNT {
-        return Some(format!("name the account with --account; {}", choices(account, names)));
-    }
-    Some(choices(account, names))
+    Some(format!("{advice}; an example is {}", command_for(&words, &args.settings)))
 }

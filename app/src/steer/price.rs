@@ -13,6 +13,8 @@ use serde_json::{Value, json};
 
 use crate::arguments::Settings;
 use crate::contact::AdminClient;
+use crate::running_exchange::RunningExchange;
+use crate::tips::command_for;
 
 /// The account that trades a price that is not generated to its target, and its funds in each asset.
 const MOVER: &str = "price-mover";
@@ -20,7 +22,7 @@ const MOVER_FUNDS: &str = "10000000000";
 
 #[derive(Debug, Args)]
 pub struct Move {
-    /// Symbol, as in BTCUSDT or for a contract BTCUSDT.P
+    /// Symbol, as in STK001, BTCUSDT or for a contract BTCUSDT.P
     symbol: String,
     /// New price, or a change such as -5% or +2%
     #[arg(allow_hyphen_values = true)]
@@ -34,7 +36,7 @@ pub struct Move {
 
 pub fn move_price(args: &Move, out: &mut dyn Write) -> Result<()> {
     let client = AdminClient::of(&args.settings, super::CHANGE)?;
-    let instrument = find(&client, &args.symbol)?;
+    let instrument = find(&client, &args.symbol, args)?;
     let symbol = instrument["symbol"].as_str().unwrap_or_default();
     let path = format!("instruments/{}", encoded(symbol));
     let generated = price_in(&instrument["generatedPrice"]);
@@ -57,21 +59,27 @@ pub fn move_price(args: &Move, out: &mut dyn Write) -> Result<()> {
         body["markOnly"] = is_contract.into();
     }
     client.request("POST", &format!("{path}/move"), &body)?;
-    let is_in_auction =
-        find(&client, symbol)?["status"].as_str().is_some_and(|status| status.ends_with("AUCTION"));
+    let is_in_auction = find(&client, symbol, args)?["status"]
+        .as_str()
+        .is_some_and(|status| status.ends_with("AUCTION"));
     let note = if is_in_auction { "; it trades there when its auction ends" } else { "" };
     Ok(writeln!(out, "{symbol} has moved to {}{note}", decimal(price))?)
 }
 
 /// Returns the symbol's entry in the list of instruments.
-fn find(client: &AdminClient, symbol: &str) -> Result<Value> {
+fn find(client: &AdminClient, symbol: &str, args: &Move) -> Result<Value> {
     let instruments = client.get("instruments")?;
     let instruments = instruments.as_array().map_or(&[][..], Vec::as_slice);
     let usual_name = Pair::parse(symbol).map(|pair| pair.symbol()).unwrap_or_default();
     let named = |name: &str| instruments.iter().find(|instrument| instrument["symbol"] == name);
-    let found = named(symbol).or_else(|| named(&usual_name)).cloned();
+    let found = named(symbol)
+        .or_else(|| named(&usual_name))
+        .or_else(|| named(&symbol.to_uppercase()))
+        .cloned();
     found.with_context(|| {
-        let advice = match Pair::meant_by(symbol) {
+        let running = RunningExchange::of(client);
+        let has_stocks = running.as_ref().is_some_and(|running| running.is_stock);
+        let advice = match Pair::meant_by(symbol).filter(|_| !has_stocks) {
             Some(pair) if named(&pair.symbol()).is_some() => format!("did you mean {}?", pair.symbol()),
             Some(pair) if pair.symbol() != usual_name => {
                 format!("name both assets, and start the demo with --symbols {pair},{DEFAULT_SYMBOLS_WORD}")
@@ -81,8 +89,17 @@ fn find(client: &AdminClient, symbol: &str) -> Result<Value> {
             }
             _ => choices(symbol, instruments.iter().filter_map(|entry| entry["symbol"].as_str())),
         };
-        format!("the exchange has no symbol {symbol}: {advice}")
+        let example = running.map(|running| example_move(&running, args)).unwrap_or_default();
+        format!("the exchange has no symbol {symbol}: {advice}{example}")
     })
+}
+
+fn example_move(running: &RunningExchange, args: &Move) -> String {
+    // A price that was meant for another symbol could be far off.
+    let change = if args.price.ends_with('%') { &args.price } else { "+1%" };
+    let mut words = vec!["move", &running.symbol, change];
+    words.extend((!running.has_generated_prices).then_some("--by-trading"));
+    format!("; an example is {}", command_for(&words, &args.settings))
 }
 
 fn price_in(value: &Value) -> Option<Price> {

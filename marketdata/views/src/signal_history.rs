@@ -1,17 +1,27 @@
-//! The recent past of each source of a feed: its mid price and imbalances, once a second.
+//! The recent past of each source of a feed, and of each stock: its mid price and imbalances, once a second.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use protocol::feed::FEED_SCALE_MAX;
-use protocol::{SECOND_NS, Stamp};
+use protocol::{InstrumentId, SECOND_NS, Stamp};
 
 use crate::feed::{FeedSource, Feeds};
 use crate::feed_updates::FeedUpdate;
+use crate::market::Market;
 use crate::obi::{OBI_LEVELS, Ratio};
 use crate::signals::{ObiDepths, Signals};
+use crate::trades::push_bounded;
 
 /// Five minutes.
 const SAMPLES_MAX: usize = 300;
+/// Only the stocks among this many first symbols have samples, which take time in each second.
+const STOCKS_MAX: usize = 500;
+/// The decimal places of our own prices and quantities.
+const OWN_SCALE: u8 = 8;
+
+type Samples = VecDeque<SignalSample>;
+
+static NO_SAMPLES: Samples = Samples::new();
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SignalSample {
@@ -24,8 +34,9 @@ pub struct SignalSample {
 #[derive(Debug, Default)]
 pub struct SignalHistory {
     /// By the name of the source.
-    samples: BTreeMap<String, VecDeque<SignalSample>>,
+    samples: BTreeMap<String, Samples>,
     sampled_second: u64,
+    of_stocks: BTreeMap<InstrumentId, Samples>,
 }
 
 impl SignalHistory {
@@ -39,21 +50,39 @@ impl SignalHistory {
         for source in feeds.sources() {
             let name = source.name();
             let mut samples = earlier.remove(&name).unwrap_or_default();
-            if samples.len() == SAMPLES_MAX {
-                samples.pop_front();
-            }
             let signals = FeedUpdate::current(source, is_live).signals(&ObiDepths::default());
-            samples.push_back(SignalSample {
-                time: now,
-                ..signals.map(sample_of).unwrap_or_default()
-            });
+            let sample = SignalSample { time: now, ..signals.map(sample_of).unwrap_or_default() };
+            push_bounded(&mut samples, sample, SAMPLES_MAX);
             self.samples.insert(name, samples);
         }
     }
 
+    /// Adds a sample for each stock, unless this second has them.
+    pub fn sample_stocks(&mut self, market: &Market, now: Stamp) {
+        let depths = ObiDepths::default();
+        for stock in market.instruments().take(STOCKS_MAX).filter(|own| own.is_stock()) {
+            let samples = self.of_stocks.entry(stock.id).or_default();
+            if samples.back().is_some_and(|last| last.time.0 / SECOND_NS == now.0 / SECOND_NS) {
+                return;
+            }
+            let signals = Signals::of(&stock.depth, (OWN_SCALE, OWN_SCALE), &depths);
+            push_bounded(samples, SignalSample { time: now, ..sample_of(signals) }, SAMPLES_MAX);
+        }
+    }
+
     /// The oldest first.
-    pub fn of(&self, source: &FeedSource) -> impl Iterator<Item = &SignalSample> {
-        self.samples.get(&source.name()).into_iter().flatten()
+    pub fn of(&self, source: &FeedSource) -> &VecDeque<SignalSample> {
+        self.samples.get(&source.name()).unwrap_or(&NO_SAMPLES)
+    }
+
+    /// The oldest first. Errors: the message for a stock that is not sampled.
+    pub fn of_stock(&self, stock: InstrumentId) -> Result<&VecDeque<SignalSample>, String> {
+        if stock.0 as usize > STOCKS_MAX {
+            return Err(format!(
+                "Only the first {STOCKS_MAX} symbols have a history; subscribe to the stream @obi."
+            ));
+        }
+        Ok(self.of_stocks.get(&stock).unwrap_or(&NO_SAMPLES))
     }
 }
 

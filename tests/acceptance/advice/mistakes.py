@@ -23,6 +23,8 @@ LIMIT = "symbol=LTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=90"
 # A later parameter replaces an earlier one.
 ORDER = f"SIGNED POST /api/v3/order?{LIMIT}"
 FUTURES_ORDER = f"SIGNED POST /fapi/v1/order?{LIMIT}"
+STOCK_ORDER = "SIGNED POST /api/v3/order?symbol=STK001&side=BUY&type=MARKET&quantity=1"
+SUBSCRIBE = "curl -sN --max-time 3 $BASE_HTTP/stream/sse?streams="
 ADMIN = 'curl -sf -H "Authorization: Bearer $ADMIN_TOKEN" $BASE_HTTP/admin/v1'
 HALT = '{"status":"HALT"}'
 NOW = "t=$(date +%s)000; "
@@ -161,6 +163,38 @@ MISTAKES = [
         ("outcry load --symbol BTC", CHOICE, r"outcry load --rate 20 --seconds 1 --symbol \1"),
         ("outcry state --account a", CHOICE, r"outcry state --account \1"),
         ("outcry state --symbol btcusdt", CHOICE, r"outcry state --symbol \1"),
+    ),
+    # Advice comes from the running exchange
+    *after([],
+        ("outcry start stocks", COMMAND, r"\1", "GET /api/v3/depth?symbol=STK001"),
+        ("outcry stocks", COMMAND, r"\1", "GET /api/v3/depth?symbol=STK001"),
+    ),
+    *(row for start in [DEMO, f"{DEMO} --stocks"] for row in after([start],
+        ("outcry halt", COMMAND, r"\1 | grep HALT"),
+        "outcry move AAPL 5%",
+        "outcry move",
+        "outcry deposit EURO=100",
+        "outcry deposit",
+        "outcry cluster status",
+        ("outcry cluster status", r"`(outcry cluster [^`]+)`", r"\1"),
+        ("outcry feed watch", r"`([^`]+)`", r"\1"),
+        ("python3 place_order.py alice buy 1 $SYMBOL $REF_PRICE", r"`([^`]+)`", r"\1"),
+    )),
+    *after([f"{DEMO} --stocks"],
+        ("outcry deposit USDT=100", r"`(outcry deposit USD=100)`", r"\1"),
+        (f"{STOCK_ORDER}&timeInForce=MOC", CHOICE, r"AGAIN&timeInForce=\1"),
+        (f"{STOCK_ORDER}&type=MOC", r"type (MARKET) .* with (CLS)", rf"{STOCK_ORDER}&type=\1&timeInForce=\2"),
+        ("GET /api/v3/depth?symbol=stk001", SYMBOL, r"GET /api/v3/depth?symbol=\1"),
+        ("GET /api/v3/depth?symbol=AAPL", EXAMPLE, r"GET /api/v3/depth?symbol=\1"),
+        ("GET /feed/v1/history?symbol=AAPL", EXAMPLE, r"GET /feed/v1/history?symbol=\1"),
+        ("LISTEN /ws/STK001@obi", r"write (\S+)", r"LISTEN /ws/\1"),
+        ("LISTEN /ws/aapl@obi", r"such as (\w+)", r"GET /feed/v1/obi?symbol=\1"),
+        (f"! {SUBSCRIBE}STK001@obi | grep silent", r"write (\S+)", rf"{SUBSCRIBE}\1 | grep data:"),
+    ),
+    *after(["outcry serve --stocks"],
+        "outcry deposit USDT=100",
+        "outcry balance",
+        ("outcry halt", COMMAND, r"\1 | grep HALT"),
     ),
     # HTTP
     *after([DEMO],

@@ -50,7 +50,7 @@ class User:
         (folder / "bin").mkdir()
         (folder / "bin/outcry").symlink_to(binary)
         (folder / "bot.py").write_text(BOT)
-        for example in ["BTCUSDT_1h.csv", "retry_bot.py"]:
+        for example in ["BTCUSDT_1h.csv", "retry_bot.py", "place_order.py"]:
             shutil.copy(ROOT / "clients/examples" / example, folder)
         # With its own shared memory, a command cannot find the exchange of another test.
         self.env = client_environment() | {"OUTCRY_DATA_RUNTIME_DIRECTORY": shared_memory}
@@ -58,8 +58,9 @@ class User:
 
     @property
     def demo(self):
-        file = self.folder / "outcry-data/demo.env"
-        return dict(word.split("=", 1) for word in shlex.split(file.read_text())) if file.exists() else {}
+        files = [self.folder / name / "demo.env" for name in ["outcry-data", "outcry-stocks"]]
+        file = next(filter(Path.exists, files), None)
+        return dict(word.split("=", 1) for word in shlex.split(file.read_text())) if file else {}
 
     def must(self, *steps):
         """Returns the output of the last step."""
@@ -95,6 +96,9 @@ class User:
         started = background(["bash", "-c", f"exec {line}"], cwd=self.folder, env=self.env, stdout=log, stderr=log)
         self.server = self.servers.enter_context(started)
         self.line = line
+        if line.startswith("outcry cluster"):
+            # The nodes of a killed cluster would still write to their folders for a moment.
+            self.servers.callback(self.stop)
         self.log = Path(log.name)
         until(lambda: self.server.poll() is not None or "set -a" in self.log.read_text(), line)
         return Result(self.server.poll() is None, self.log.read_text())

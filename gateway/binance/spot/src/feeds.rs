@@ -97,7 +97,7 @@ impl<'a> SourceFilter<'a> {
         let error = ApiError::new(-1121, text);
         let is_recorded =
             views.host.mirrors.as_ref().is_some_and(|mirrors| mirrors.clock().is_some());
-        match self.feed_advice(&views.venues) {
+        match self.feed_advice(views) {
             Some(_) if is_recorded => error.with_advice(
                 "the recording has no such book or quotes: GET /feed/v1/status lists those that it has",
             ),
@@ -107,14 +107,14 @@ impl<'a> SourceFilter<'a> {
     }
 
     /// How to get the books that the filter asks for. `None` if it asks for our own.
-    fn feed_advice(&self, venues: &Venues) -> Option<String> {
+    fn feed_advice(&self, views: &Views) -> Option<String> {
         let venue = match (self.venue, self.market) {
             (Some(venue), _) if venue.starts_with(OWN_VENUE) => return None,
             (None | Some("binance"), Some("usdm")) => Some("binance-usdm"),
             (None | Some("bitget"), Some("mix")) => Some("bitget-usdt-futures"),
             (venue, _) => venue,
         };
-        let advice = flags::missing_feed(self.symbol.unwrap_or("BTCUSDT"), venue, venues);
+        let advice = flags::missing_feed(self.symbol.unwrap_or("BTCUSDT"), venue, views);
         Some(format!("no feed has this book: {advice}"))
     }
 }
@@ -239,23 +239,26 @@ fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     }))
 }
 
-/// `history`: one object for each other venue that has the symbol.
+/// `history`: one object for each other venue that has the symbol, or one for our own book of a stock.
 fn history(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     call.params.required("symbol")?;
     let source_filter = SourceFilter::of(call.params);
     let sources = source_filter.sources(&views.venues);
-    if sources.is_empty() {
+    let depths = ObiDepths::default();
+    let history = &views.venues.history;
+    let mut books = Vec::from_iter(sources.into_iter().map(|source| {
+        (BookRow::of_update(&views.venues.current(source), &depths), history.of(source))
+    }));
+    if let Some(stock) = source_filter.own(views).filter(|own| own.is_stock()) {
+        let samples = history.of_stock(stock.id).map_err(|why| ApiError::new(-1121, why))?;
+        books.insert(0, (BookRow::own(stock, &depths, None, views.stamp), samples));
+    }
+    if books.is_empty() {
         return Err(source_filter.no_match(views));
     }
-    Ok(Json::objects(call.unit, sources, |json, source| {
-        BookRow::of_update(&views.venues.current(source), &ObiDepths::default()).write_head(json);
-        json.array_field("samples", |json| {
-            views
-                .venues
-                .history
-                .of(source)
-                .for_each(|sample| json.object(|json| write_sample(json, sample)));
-        });
+    Ok(Json::objects(call.unit, books, |json, (row, samples)| {
+        row.write_head(json);
+        json.objects_field("samples", samples, write_sample);
     }))
 }
 

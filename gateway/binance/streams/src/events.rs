@@ -104,9 +104,16 @@ fn comments_on_silent_streams(streams: &[String], dialect: &Dialect, views: &Vie
         if let Some(Silence::NoSuchBook { symbol, feed_advice }) =
             silence_over_http(text, dialect, views)
         {
-            comments += &format!(
-                ": {text} is silent, because no venue has a book of {symbol}: {feed_advice}\n\n"
-            );
+            let lower = text.replacen(&symbol, &symbol.to_lowercase(), 1);
+            comments += &if silence_over_http(&lower, dialect, views).is_none() {
+                format!(
+                    ": {text} is silent, because its symbol must be in lower case: write {lower}\n\n"
+                )
+            } else {
+                format!(
+                    ": {text} is silent, because no venue has a book of {symbol}: {feed_advice}\n\n"
+                )
+            };
         }
     }
     comments

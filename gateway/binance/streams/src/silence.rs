@@ -47,7 +47,7 @@ pub(super) fn silence_of(
             if dialect.find(symbol, &views.market).is_none()
                 && views.venues.sources_of(symbol).next().is_none() =>
         {
-            let feed_advice = flags::missing_feed(symbol, None, &views.venues);
+            let feed_advice = flags::missing_feed(symbol, None, views);
             Some(Silence::NoSuchBook { symbol: symbol.to_uppercase(), feed_advice })
         }
         Source::Of(..) | Source::Market(_) | Source::Venues(..) => None,

@@ -110,16 +110,22 @@ pub(super) fn of_stream(
                 .to_owned()
         }
         _ if symbol == HIDDEN => "a listen key is a stream's whole name: subscribe to it without `@`".to_owned(),
-        _ if symbol.chars().any(char::is_uppercase) => "the symbol of a stream must be in lower case".to_owned(),
+        _ if symbol.chars().any(char::is_uppercase) => {
+            format!("the symbol of a stream must be in lower case: write {}", name.replacen(symbol, &symbol.to_lowercase(), 1))
+        }
         Silence::OtherPath(path) => {
             format!("since 2026-04-23 Binance sends it only below {path}: connect to {path}/ws, or update the client library")
         }
         _ if let Some(name) = corrected_name(symbol).filter(|name| !name.eq_ignore_ascii_case(symbol))
+            && flags.example_stock.is_none()
             && !matches!(silence, Silence::NoSuchStream(_)) =>
         {
             format!("write the symbol as {}", name.to_lowercase())
         }
         Silence::NoSuchSymbol(symbol) => flags.missing_symbol(&symbol.to_uppercase(), is_futures),
+        Silence::NoSuchBook { symbol, .. } if flags.example_stock.is_some() && written_correctly(symbol).is_err() => {
+            flags.missing_symbol(symbol, is_futures)
+        }
         Silence::NoSuchBook { symbol, feed_advice } => {
             let own = flags.missing_symbol(symbol, is_futures);
             format!("no venue has a book of {symbol}: {own}. For other venues, {feed_advice}")
@@ -173,6 +179,13 @@ pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(
             let kind = if request.is_futures { "contract" } else { "symbol" };
             let advice = request.flags.missing_symbol(symbol, request.is_futures);
             Problem::new("symbol", format!("there is no {kind} {symbol}"), advice)
+        }
+        -1100
+            if error.parameter.as_deref() == Some("symbol")
+                && request.flags.example_stock.is_some() =>
+        {
+            let advice = request.flags.missing_symbol(request.symbol.unwrap_or_default(), false);
+            Problem::new("symbol", rejection_text(name, error), advice)
         }
         -1100
             if error.parameter.as_deref() == Some("symbol")

@@ -4,6 +4,7 @@
 use marketdata::names::{Pair, VENUE_NAMES};
 
 use crate::options::{Options, Time};
+use crate::state::Views;
 use crate::state::venues::Venues;
 
 /// A longer list is not repeated. The advice still works, because `--symbols` may be given twice.
@@ -15,7 +16,7 @@ const SYMBOL_FORM: &str = "a symbol has two assets, in capital letters and digit
 pub(super) struct StartFlags {
     pub(super) is_recorded: bool,
     generated_symbols: Vec<String>,
-    example_stock: Option<String>,
+    pub(super) example_stock: Option<String>,
 }
 
 impl StartFlags {
@@ -32,7 +33,7 @@ impl StartFlags {
             return "one of these is missing: compare them with exchangeInfo".to_owned();
         }
         if let Some(stock) = &self.example_stock {
-            return format!("take a stock of /api/v3/exchangeInfo, such as {stock}");
+            return other_stock(symbol, stock);
         }
         let pair = match written_correctly(symbol) {
             Ok(pair) => Pair { is_contract: is_futures, ..pair },
@@ -54,6 +55,13 @@ impl StartFlags {
     }
 }
 
+fn other_stock(symbol: &str, example: &str) -> String {
+    if symbol.eq_ignore_ascii_case(example) {
+        return format!("write the symbol as {example}");
+    }
+    format!("take a stock of /api/v3/exchangeInfo, such as {example}")
+}
+
 /// Errors: the advice for a symbol that no venue writes like this.
 pub(super) fn written_correctly(symbol: &str) -> Result<Pair, String> {
     match Pair::meant_by(symbol) {
@@ -73,7 +81,16 @@ pub(super) fn corrected_name(symbol: &str) -> Option<String> {
 }
 
 /// The advice for a book that no feed has. Without a venue, any will do.
-pub fn missing_feed(symbol: &str, venue: Option<&str>, venues: &Venues) -> String {
+pub fn missing_feed(symbol: &str, venue: Option<&str>, views: &Views) -> String {
+    let venues = &views.venues;
+    if let Some(stock) = views.market.instruments().next().filter(|first| first.is_stock())
+        && Pair::parse(symbol).is_err()
+    {
+        return format!(
+            "other venues have no stocks; take a stock of this exchange, such as {}",
+            stock.symbol()
+        );
+    }
     let name = match written_correctly(&symbol.to_uppercase()) {
         Ok(pair) => pair.name(),
         Err(advice) => return advice,

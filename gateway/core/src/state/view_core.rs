@@ -299,6 +299,7 @@ impl ViewCore {
             return;
         }
         history_files::begin_round();
+        self.views.venues.history.sample_stocks(&self.views.market, now);
         self.retry_candle_queries();
         self.log_wrong_order_books();
         if self.market_data_publishers.each().any(|mut publisher| publisher.uses_order_books()) {

@@ -23,9 +23,11 @@ struct OneNode {
     node: u32,
 }
 
+const NO_CLUSTER: &str = "this node is not in a cluster: `outcry top` shows its state. `outcry cluster --demo --listen 0` \
+                          starts a cluster, and `outcry docs operate/cluster` explains one of your own";
+
 pub(super) fn state_of(host: &Host) -> Result<ClusterState, ApiError> {
-    host.cluster_state()
-        .ok_or_else(|| rejection(404, "this node is not in a cluster: see docs/operate/cluster.md"))
+    host.cluster_state().ok_or_else(|| rejection(404, NO_CLUSTER))
 }
 
 /// `GET cluster` while the gateway does not serve.

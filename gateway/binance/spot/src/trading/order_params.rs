@@ -103,7 +103,9 @@ pub(crate) fn validate(
 ) -> Result<ListedOrder, ApiError> {
     let names = &ParamNames::PLAIN;
     let side = value(fields.side.take())?.ok_or_else(|| ApiError::mandatory("side"))?;
-    let kind = value(fields.kind.take())?.ok_or_else(|| ApiError::mandatory("type"))?;
+    let kind =
+        value(fields.kind.take()).map_err(|error| with_stock_terms(error, owner.instrument))?;
+    let kind = kind.ok_or_else(|| ApiError::mandatory("type"))?;
     // Checked before the quantity, which all order types have.
     time_in_force(fields.time_in_force.clone(), names, kind, owner.instrument)?;
     let base = value(fields.quantity.take())?;
@@ -179,12 +181,26 @@ fn time_in_force(
         {
             Ok(TimeInForce::Ioc)
         }
+        (Some(Err(error)), _) if instrument.day.is_some() => {
+            Err(with_stock_terms(*error, instrument))
+        }
         // This is not left to the engine, because a node of an older version could not read the command.
         (Some(Ok(stated)), true) if stated.needs_trading_days() => Err(no_trading_days()),
         (Some(_), false) => Err(ApiError::not_required(names.time_in_force)),
         (None, false) => Ok(TimeInForce::Gtc),
         (field, true) => value(field)?.ok_or_else(|| ApiError::mandatory(names.time_in_force)),
     }
+}
+
+/// Adds the times in force of a symbol with trading days. Binance has no such symbols, so the message may differ.
+#[cold]
+fn with_stock_terms(error: ApiError, instrument: &Instrument) -> ApiError {
+    const TERMS: &str = "timeInForce is one of CLS, OPG, DAY, GTD, GTC, IOC, FOK. An order for the close (MOC, LOC) has \
+                         type MARKET or LIMIT with CLS, and one for the open (MOO, LOO) has OPG";
+    if instrument.day.is_none() {
+        return error;
+    }
+    ApiError::new(error.code, format!("{} {TERMS}.", error.message)).with_advice(TERMS)
 }
 
 /// Returns the limit price. A peg replaces it.
