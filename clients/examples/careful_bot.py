@@ -11,10 +11,15 @@ import os
 import time
 import uuid
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import ccxt.pro
+
+for variable in ["BASE_HTTP", "BASE_WS", "KEY_A", "SECRET_A", "SYMBOL"]:
+    if variable not in os.environ:
+        raise SystemExit(f"{variable} is not set: run the line with `set -a` that the exchange has printed")
 
 Order = dict[str, Any]
 ORDER_VALUE = 30  # in the quote asset
@@ -201,4 +206,5 @@ class Bot:
 
 
 if __name__ == "__main__":
-    asyncio.run(Bot().run())
+    with suppress(KeyboardInterrupt):
+        asyncio.run(Bot().run())

@@ -10,6 +10,7 @@ import asyncio
 import json
 import os
 import time
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -129,4 +130,5 @@ class Bot(careful_bot.Bot):
 
 
 if __name__ == "__main__":
-    asyncio.run(Bot().run())
+    with suppress(KeyboardInterrupt):
+        asyncio.run(Bot().run())

@@ -6,6 +6,7 @@ python3 fix_market_data.py [SYMBOL]
 
 import logging
 import os
+import queue
 import sys
 from decimal import Decimal
 from pathlib import Path
@@ -13,6 +14,10 @@ from pathlib import Path
 from binance_fix_connector.fix_connector import create_market_data_session
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from simplefix import FixMessage
+
+for variable in ["FIX_MD", "CA_FILE", "KEY_ED", "PEM_ED", "SYMBOL"]:
+    if variable not in os.environ:
+        raise SystemExit(f"{variable} is not set: run the line with `set -a` that the exchange has printed")
 
 TIMEOUT_SECONDS = 30
 UPDATES = 3
@@ -76,4 +81,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except (OSError, queue.Empty) as error:
+        raise SystemExit(f"cannot use the exchange at {os.environ['FIX_MD']}: {error!r}. Is it running?") from None

@@ -18,6 +18,10 @@ from pathlib import Path
 
 import quickfix
 
+for variable in ["FIX_OE", "SYMBOL", "REF_PRICE"]:
+    if variable not in os.environ:
+        raise SystemExit(f"{variable} is not set: run the line with `set -a` that the exchange has printed")
+
 TIMEOUT_SECONDS = 30
 SIDES = {"buy": "1", "sell": "2"}
 SETTINGS = """
@@ -104,6 +108,8 @@ def main() -> None:
     key_letter, *order = sys.argv[1:] or ["A"]
     if order and (len(order) != 4 or order[0] not in SIDES):
         raise SystemExit(__doc__)
+    if f"SECRET_{key_letter}" not in os.environ:
+        raise SystemExit(f"SECRET_{key_letter} is not set: the first argument is the letter of a key, such as A")
     host, port = os.environ["FIX_OE"].rsplit(":", 1)
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "quickfix.cfg")
@@ -123,4 +129,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except queue.Empty as error:
+        raise SystemExit(f"cannot use the exchange at {os.environ['FIX_OE']}: {error!r}. Is it running?") from None

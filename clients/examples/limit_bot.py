@@ -6,13 +6,18 @@ It bids below the market, and offers what it has bought at a higher price. The s
 
 import os
 import time
+from contextlib import suppress
+from typing import Any
 
 import ccxt
 
-PAIR = "BTC/USDT"
-AMOUNT = 0.01
+for variable in ["BASE_HTTP", "KEY_A", "SECRET_A"]:
+    if variable not in os.environ:
+        raise SystemExit(f"{variable} is not set: run the line with `set -a` that the exchange has printed")
+
+SYMBOL = os.environ.get("BUSY_SYMBOL") or os.environ.get("SYMBOL", "BTCUSDT")
+ORDER_VALUE = 500  # in the quote asset
 DISTANCE = 0.0001
-FEE = 0.001  # a buyer pays it in BTC
 PAUSE_SECONDS = 30
 
 
@@ -23,28 +28,34 @@ def connect() -> ccxt.binance:
     return client
 
 
-def trade(client: ccxt.binance, side: str, amount: float) -> float:
-    """Rests an order behind the best price for one pause. Returns the quantity that was filled."""
-    book = client.fetch_order_book(PAIR, 5)
-    price = book["bids"][0][0] * (1 - DISTANCE) if side == "buy" else book["asks"][0][0] * (1 + DISTANCE)
-    order = client.create_limit_order(PAIR, side, amount, price)
+def trade(client: ccxt.binance, market: dict[str, Any], position: float) -> None:
+    """Rests an order behind the best price for one pause: a bid without a position, and otherwise an offer."""
+    book = client.fetch_order_book(market["symbol"], 5)
+    side, price = "buy", book["bids"][0][0] * (1 - DISTANCE)
+    amount = max(ORDER_VALUE / price, market["limits"]["amount"]["min"])
+    if position >= amount / 2:
+        side, price = "sell", book["asks"][0][0] * (1 + DISTANCE)
+        amount = position
+    order = client.create_limit_order(market["symbol"], side, amount, price)
     print(f"{order['datetime']} {side} {order['amount']} at {order['price']}", flush=True)
     time.sleep(PAUSE_SECONDS)
-    try:
-        return client.cancel_order(order["id"], PAIR)["filled"]
-    except ccxt.OrderNotFound:
-        return client.fetch_order(order["id"], PAIR)["filled"]
+    # It may have been filled.
+    with suppress(ccxt.OrderNotFound):
+        client.cancel_order(order["id"], market["symbol"])
 
 
 def main() -> None:
     client = connect()
-    position = 0.0
+    client.load_markets()
+    market = client.market(SYMBOL)
+
+    def balance() -> float:
+        return float(client.fetch_balance()["total"].get(market["base"], 0))
+
+    first_balance = balance()
     while True:
         try:
-            if position < AMOUNT / 2:
-                position += trade(client, "buy", AMOUNT) * (1 - FEE)
-            else:
-                position -= trade(client, "sell", position)
+            trade(client, market, balance() - first_balance)
         except (ccxt.BaseError, IndexError) as error:
             # The book is empty and orders are rejected while the market is closed.
             print(f"cannot trade: {error}", flush=True)
@@ -52,4 +63,9 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except ccxt.BaseError as error:
+        raise SystemExit(f"cannot use the exchange at {os.environ['BASE_HTTP']}: {error!r}. Is it running?") from None
+    except KeyboardInterrupt:
+        pass

@@ -11,6 +11,10 @@ from urllib.request import urlopen
 import nats
 from nats.js.api import ConsumerConfig, DeliverPolicy
 
+for variable in ["BASE_HTTP", "NATS_URL"]:
+    if variable not in os.environ:
+        raise SystemExit(f"{variable} is not set: docs/reference/fanout.md shows how to run this")
+
 SYMBOL = os.environ.get("BUSY_SYMBOL") or os.environ.get("SYMBOL", "BTCUSDT")
 EQUAL_BOOKS = 2
 Side = dict[str, str]
@@ -52,4 +56,7 @@ async def main() -> None:
     await connection.close()
 
 
-asyncio.run(main())
+try:
+    asyncio.run(main())
+except (OSError, nats.errors.Error) as error:
+    raise SystemExit(f"cannot use the exchange or NATS: {error!r}. Are both running?") from None

@@ -9,11 +9,15 @@ import hmac
 import json
 import os
 import time
+from contextlib import suppress
+from decimal import Decimal
 from typing import Any
 from urllib.parse import urlencode
 from urllib.request import Request, urlopen
 
-QUANTITY = "0.001" if os.environ["SYMBOL"].startswith("BTC") else "1"
+for variable in ["BASE_HTTP", "KEY_A", "SECRET_A", "SYMBOL"]:
+    if variable not in os.environ:
+        raise SystemExit(f"{variable} is not set: run the line with `set -a` that the exchange has printed")
 
 
 def call(method: str, route: str, **parameters: Any) -> Any:
@@ -24,26 +28,34 @@ def call(method: str, route: str, **parameters: Any) -> Any:
         return json.load(response)
 
 
-def buy(price: float) -> Any:
-    return call("POST", "order", side="BUY", type="LIMIT", timeInForce="GTC", quantity=QUANTITY, price=f"{price:.2f}")
+def small_bid() -> dict[str, str]:
+    """The price and the quantity of an order below the market that passes the symbol's filters."""
+    filters = {rule["filterType"]: rule for rule in call("GET", "exchangeInfo")["symbols"][0]["filters"]}
+    tick = Decimal(filters["PRICE_FILTER"]["tickSize"])
+    price = Decimal(call("GET", "ticker/bookTicker")["bidPrice"]) * Decimal("0.99") // tick * tick
+    quantity = Decimal(filters["LOT_SIZE"]["minQty"])
+    while 0 < quantity * price < 3 * Decimal(filters.get("NOTIONAL", {}).get("minNotional", 0)):
+        quantity *= 10
+    return {"price": f"{price:f}", "quantity": f"{quantity:f}"}
 
 
 def quote() -> None:
-    price = float(call("GET", "ticker/bookTicker")["bidPrice"]) * 0.99
+    bid = {"side": "BUY", "type": "LIMIT", "timeInForce": "GTC"} | small_bid()
     try:
-        order = buy(price)
+        order = call("POST", "order", **bid)
     except OSError:
         # The mistake. careful_bot.py first asks whether the exchange has the order.
-        order = buy(price)
+        order = call("POST", "order", **bid)
     time.sleep(5)
     if call("GET", "order", orderId=order["orderId"])["status"] != "FILLED":
         call("DELETE", "order", orderId=order["orderId"])
 
 
 if __name__ == "__main__":
-    while True:
-        try:
-            quote()
-        except OSError as error:
-            print(error)
-            time.sleep(1)
+    with suppress(KeyboardInterrupt):
+        while True:
+            try:
+                quote()
+            except OSError as error:
+                print(error)
+                time.sleep(1)

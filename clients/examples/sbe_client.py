@@ -7,6 +7,7 @@ A real client generates its decoders from Binance's schema file. This one reads 
 
 import hashlib
 import hmac
+import json
 import os
 import struct
 import time
@@ -14,6 +15,10 @@ import urllib.error
 import urllib.parse
 import urllib.request
 from decimal import Decimal
+
+for variable in ["BASE_HTTP", "KEY_A", "SECRET_A"]:
+    if variable not in os.environ:
+        raise SystemExit(f"{variable} is not set: run the line with `set -a` that the exchange has printed")
 
 SYMBOL = os.environ.get("BUSY_SYMBOL") or os.environ.get("SYMBOL", "BTCUSDT")
 ERROR, DEPTH, NEW_ORDER_ACK, CANCEL_ORDER = 100, 200, 300, 305
@@ -67,16 +72,30 @@ def best_bid() -> Decimal:
     return Decimal(struct.unpack_from("<q", bids[0])[0]).scaleb(price_exponent)
 
 
+def small_bid() -> dict[str, str]:
+    """The price and the quantity of an order below the market that passes the symbol's filters."""
+    price = best_bid() * Decimal("0.98")
+    with urllib.request.urlopen(f"{os.environ['BASE_HTTP']}/api/v3/exchangeInfo?symbol={SYMBOL}") as response:
+        filters = {rule["filterType"]: rule for rule in json.load(response)["symbols"][0]["filters"]}
+    tick = Decimal(filters["PRICE_FILTER"]["tickSize"])
+    step = Decimal(filters["LOT_SIZE"]["stepSize"])
+    value_min = Decimal(filters.get("NOTIONAL", {}).get("minNotional", 0))
+    least = max(Decimal(filters["LOT_SIZE"]["minQty"]), 2 * value_min / price)
+    return {"price": f"{price // tick * tick:f}", "quantity": f"{(least // step + 1) * step:f}"}
+
+
 def main() -> None:
-    price = int(best_bid()) - 1000
-    order = {"side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001", "price": price}
+    order = {"side": "BUY", "type": "LIMIT", "timeInForce": "GTC"} | small_bid()
     ack = request("POST", "order", NEW_ORDER_ACK, symbol=SYMBOL, newOrderRespType="ACK", **order)
     (order_id,) = struct.unpack_from("<q", ack.block)
-    print(f"placed order {order_id} on {ack.text()} at {price}")
+    print(f"placed order {order_id} on {ack.text()} at {order['price']}")
     canceled = request("DELETE", "order", CANCEL_ORDER, symbol=SYMBOL, orderId=order_id)
     _price_exponent, _qty_exponent, canceled_id = struct.unpack_from("<bbq", canceled.block)
     print(f"canceled order {canceled_id}")
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except OSError as error:
+        raise SystemExit(f"cannot use the exchange at {os.environ['BASE_HTTP']}: {error!r}. Is it running?") from None

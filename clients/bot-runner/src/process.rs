@@ -25,6 +25,7 @@ impl Environment {
         environment.address("", http);
         environment.set("BASE_WS_SBE", &format!("{}/sbe", http.replacen("http", "ws", 1)));
         environment.set("SYMBOL", symbol);
+        environment.set("BUSY_SYMBOL", symbol);
         // A proxy cannot reach this machine's loopback address.
         let exempt = std::env::var("no_proxy").or_else(|_| std::env::var("NO_PROXY"));
         let exempt = exempt
