@@ -11,9 +11,10 @@ const NO_VALUE = { order: -Number.MAX_VALUE, text: '\u2013' };
 /** The class, heading and cell of each column. @type {[string, string, (row: MarketRow) => Cell][]} */
 const COLUMNS = [
   ['symbol', 'Symbol', ({ symbol }) => ({ order: symbol, text: symbol })],
+  ['name', 'Name', ({ name = '' }) => ({ order: name, text: name })],
   ['last', 'Price', priceCell],
   ['change', 'Change', changeCell],
-  ['volume', 'Volume', volumeCell],
+  ['volume', 'Traded value', volumeCell],
   ['ratio', 'Imbalance', imbalanceCell],
   ['status', 'Status', ({ status }) => ({ order: labelOf(status), text: labelOf(status) })],
   ['indication', 'Auction', auctionCell],
@@ -72,11 +73,12 @@ const search = h('input', {
   'aria-label': 'Search the table',
   oninput: () => draw(drawTable),
 });
-const sorting = { column: 0, direction: 1 };
+const sorting = { column: COLUMNS.findIndex(([name]) => name === 'volume'), direction: -1 };
 const heads = COLUMNS.map(([name, heading], column) =>
   h('th', { scope: 'col', class: name }, h('button', { onclick: () => sortBy(column) }, heading)),
 );
 const body = h('tbody');
+const table = h('table', { class: 'table quotes num' }, h('thead', {}, h('tr', {}, heads)), body);
 const count = h('span', { class: 'dim' });
 const scope = h('span', { class: 'dim' });
 const failure = h('span', { class: 'warn', role: 'status' });
@@ -87,7 +89,7 @@ const lines = new Map();
 
 /** Numbers begin with the largest. @param {number} column */
 function sortBy(column) {
-  const isText = ['symbol', 'status'].includes(COLUMNS[column]?.[0] ?? '');
+  const isText = ['symbol', 'name', 'status'].includes(COLUMNS[column]?.[0] ?? '');
   const first = isText ? 1 : -1;
   sorting.direction = sorting.column === column ? -sorting.direction : first;
   sorting.column = column;
@@ -148,6 +150,7 @@ function drawTable() {
     return element;
   });
   arrange(body, elements);
+  table.classList.toggle('has-names', rows.some(({ row }) => row.name));
   const direction = sorting.direction > 0 ? 'ascending' : 'descending';
   heads.forEach((head, column) => setAttr(head, 'aria-sort', column === sorting.column ? direction : 'none'));
   set(count, plural(rows.length, 'symbol'));
@@ -156,12 +159,12 @@ function drawTable() {
 }
 
 export function openMarketTable() {
-  const about = h('span', { class: 'dim wide' }, 'change and volume over 24 hours, imbalance of the best 5 levels');
+  const about = h('span', { class: 'dim wide' }, 'change and traded value over 24 hours, imbalance of the best 5 levels');
   fill(
     $('v-market'),
     h('header', {}, h('h1', {}, 'Market'), count, about, h('span', { class: 'grow' }), search),
     controls,
-    h('table', { class: 'table quotes num' }, h('thead', {}, h('tr', {}, heads)), body),
+    table,
   );
 }
 

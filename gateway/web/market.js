@@ -15,7 +15,7 @@ import {
   size,
 } from './base.js';
 import { get } from './net.js';
-import { M, S, changeOf, filtersOf, instrument, polledSymbols } from './state.js';
+import { M, S, changeOf, filtersOf, instrument, nameOf, polledSymbols } from './state.js';
 
 const TRADES_KEPT = 60;
 const ROW = 21;
@@ -46,6 +46,18 @@ function recordTradeId(id) {
 /** @type {Map<string, { button: HTMLElement, last: HTMLElement, change: HTMLElement }>} */
 const tabs = new Map();
 
+/**
+ * Stocks are listed in the order of their symbols, which says nothing about them. The first keeps its place, because
+ * the examples trade it.
+ * @param {{ symbol: string }[]} symbols
+ * @param {{ symbol: string, quoteVolume: string }[]} tickers
+ */
+function sortByValue(symbols, tickers) {
+  const values = new Map(tickers.map(({ symbol, quoteVolume }) => [symbol, Number(quoteVolume)]));
+  const others = symbols.splice(1).sort((one, other) => (values.get(other.symbol) ?? 0) - (values.get(one.symbol) ?? 0));
+  for (const listed of others) symbols.push(listed);
+}
+
 /** @param {(contracts: Contract[]) => Promise<void>} addContracts */
 export async function openSymbols(addContracts) {
   const [{ symbols }, tickers, contracts] = await Promise.all([
@@ -54,6 +66,7 @@ export async function openSymbols(addContracts) {
     get('/api/v3/ticker/24hr').catch(() => []),
     fetch('/page/contracts').then((it) => it.json()),
   ]);
+  if (symbols.every((/** @type {any} */ listed) => listed.symbol === listed.baseAsset)) sortByValue(symbols, tickers);
   for (const it of symbols) {
     S.instruments.set(it.symbol, {
       symbol: it.symbol,
@@ -271,3 +284,11 @@ on('symbol', () => {
   const { base, quote, contract } = instrument();
   set($('last-symbol'), `${base} ${contract ? 'Perp' : quote}`);
 });
+
+function drawName() {
+  set($('last-name'), nameOf());
+  $('last-name').hidden = !nameOf();
+}
+
+on('rows', drawName);
+on('symbol', drawName);

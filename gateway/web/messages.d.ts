@@ -55,6 +55,8 @@ interface Ticker {
 /** An entry of `GET /page/market`. */
 interface MarketRow {
   symbol: string;
+  /** Present if the configuration has one. */
+  name?: string;
   status: string;
   isDelisted: boolean;
   last: string;

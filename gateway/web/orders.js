@@ -4,12 +4,12 @@ import { brokenFilter, reloadFilters } from './filters.js';
 import { ApiError, accountCall, admin } from './net.js';
 import { S, symbolsLoaded } from './state.js';
 
-/** The number of closed orders that are loaded for each symbol. */
+/** At least this many closed orders are loaded for each symbol. */
 const LOADED = 60;
 /** Closed orders are dropped when there are more rows than this. */
 const KEPT = 400;
-/** The number of symbols whose closed orders are loaded at the start. */
-const SYMBOLS = 12;
+/** The number of symbols whose closed orders are requested at once. */
+const SYMBOLS_AT_ONCE = 12;
 /** The number of acknowledged orders that are queried again after a reconnect. */
 const ACKNOWLEDGED = 50;
 
@@ -122,16 +122,29 @@ function storeRejection(it) {
   });
 }
 
+/** Returns a response for each symbol that the account has traded. @param {string} account */
+async function loadClosed(account) {
+  /** @type {string[]} */
+  const recent = await admin(`accounts/${encodeURIComponent(account)}/symbols`);
+  const symbols = recent.filter((symbol) => S.instruments.has(symbol));
+  const limit = Math.max(LOADED, Math.ceil(KEPT / symbols.length));
+  const responses = [];
+  while (symbols.length && account === S.account) {
+    const next = symbols.splice(0, SYMBOLS_AT_ONCE);
+    responses.push(...(await Promise.all(next.map((symbol) => accountCall('allOrders', { symbol, limit })))));
+  }
+  return responses;
+}
+
 async function load() {
   const account = S.account;
   await symbolsLoaded;
-  const symbols = [...new Set([S.symbol, ...S.instruments.keys()])].slice(0, SYMBOLS);
-  const [refusals, openLists, recentLists, opened, ...closed] = await Promise.all([
+  const [refusals, openLists, recentLists, opened, closed] = await Promise.all([
     admin('refusals?account=' + encodeURIComponent(account)),
     accountCall('openOrderLists.status'),
     accountCall('allOrderLists', { limit: KEPT }),
     accountCall('openOrders.status'),
-    ...symbols.map((symbol) => accountCall('allOrders', { symbol, limit: LOADED })),
+    loadClosed(account),
   ]);
   await Promise.all(refusals.map(reloadFilters));
   if (account !== S.account) return;
@@ -140,7 +153,7 @@ async function load() {
     storeList(it.orderListId, it.contingencyType, it.orders);
   }
   // An order that is already known came with an event, which is at least as new as the response.
-  for (const it of [opened, ...closed].flatMap(({ result }) => result)) if (!find(it.orderId)) storeOrder(it);
+  for (const it of [...closed, opened].flatMap(({ result }) => result)) if (!find(it.orderId)) storeOrder(it);
   isLoaded = true;
   changed();
 }

@@ -63,10 +63,16 @@ const list = h(
 const warnings = h('p', { class: 'hint', 'data-side': 'sell' });
 fill($('performance'), list, warnings, note);
 
+/** More symbols with one source of prices are only counted. */
+const NAMED_MAX = 5;
+
 /** @param {{ symbol: string, source: string }[]} traded */
 function priceSources(traded) {
-  const named = new Set(traded.map(({ symbol, source }) => `${symbol} ${source}`));
-  return named.size ? `Prices: ${[...named].join(', ')}.` : '';
+  const texts = [...new Set(traded.map(({ source }) => source))].map((source) => {
+    const symbols = [...new Set(traded.filter((entry) => entry.source === source).map(({ symbol }) => symbol))];
+    return `${source} (${symbols.length > NAMED_MAX ? `${symbols.length} symbols` : symbols.join(', ')})`;
+  });
+  return texts.length ? `Prices: ${texts.join('; ')}.` : '';
 }
 
 /** @param {Record<string, any> | null} result @param {string} [error] */

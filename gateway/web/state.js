@@ -87,10 +87,14 @@ export const polledSymbols = (isContract) =>
 /** The change over 24 hours, in percent. @param {Ticker} ticker */
 export const changeOf = ({ last, open }) => (Number(open) ? (Number(last) / Number(open) - 1) * 100 : 0);
 
+/** The name of a stock; empty if it has none. */
+export const nameOf = (symbol = S.symbol) => M.rows.get(symbol)?.name ?? '';
+
 /** Whether each word of a search occurs in what a user may type for a symbol. @param {string} symbol @param {string} search */
 export function matches(symbol, search) {
   const { base, quote, contract } = instrument(symbol);
-  const names = `${symbol} ${base}/${quote} ${contract ? 'perpetual futures contract' : 'spot'}`.toLowerCase();
+  const kind = contract ? 'perpetual futures contract' : 'spot';
+  const names = `${symbol} ${nameOf(symbol)} ${base}/${quote} ${kind}`.toLowerCase();
   const words = search.toLowerCase().split(/\s+/);
   return words.every((word) => names.includes(word));
 }

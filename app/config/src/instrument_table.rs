@@ -1,5 +1,7 @@
 //! An `[[instrument]]` table, which defines one spot symbol or several alike.
 
+use std::collections::BTreeMap;
+
 use engine::INSTRUMENTS_MAX;
 use gateway_core::calendar::Schedule;
 use protocol::InstrumentDefinition;
@@ -14,9 +16,13 @@ use super::source::Source;
 use super::spot_options::{instrument_options, self_trade_prevention};
 use super::{calendar, generated, history, rules};
 
+const NAME_LENGTH_MAX: usize = 100;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Instrument {
     pub definition: InstrumentDefinition,
+    /// Only for display, so the log does not have it.
+    pub name: Option<String>,
     /// If false, the current status is kept. It is false if the file gives no status, or also gives a calendar.
     pub status_given: bool,
     /// `None` keeps the current rules.
@@ -47,6 +53,7 @@ impl Instrument {
     pub fn new(definition: InstrumentDefinition, source: Source) -> Instrument {
         Instrument {
             definition,
+            name: None,
             status_given: false,
             trading: None,
             calendar: None,
@@ -88,23 +95,41 @@ pub(crate) fn read<'r, 'd>(
         let name = section.need("symbol", "\"BTCUSDT\"")?;
         section.path = format!("instrument.{}", name.name::<32>()?);
         let base = section.need("base", "\"BTC\"")?.noted(|item| item.name())?;
-        return Ok(vec![(name.clone(), instrument(section, name.name()?, base)?)]);
+        let shown = section.take("name").as_ref().map(display_name).transpose()?;
+        let read = Instrument { name: shown, ..instrument(section, name.name()?, base)? };
+        return Ok(vec![(name, read)]);
     };
     if let Some(single) = section.take("symbol").or(section.take("base")) {
         let what =
             format!("`{}` beside `symbols`, each of which is its own base asset", single.path);
         return Err(single.error(what, "`symbols`, or `symbol` and `base`"));
     }
+    let mut names = BTreeMap::from_iter(section.section("names")?.entries());
     let mut instruments = Vec::new();
     for name in list.list("a list of symbols")? {
         let symbol: Symbol = name.name()?;
         let mut section = table.with_defaults(defaults);
         section.take("symbols");
+        section.take("names");
         section.path = format!("instrument.{symbol}");
-        let read = instrument(section, symbol, name.name()?)?;
+        let shown = names.remove(symbol.as_str()).as_ref().map(display_name).transpose()?;
+        let read = Instrument { name: shown, ..instrument(section, symbol, name.name()?)? };
         instruments.push((name, read));
     }
+    if let Some((_, unused)) = names.pop_first() {
+        let what = format!("`{}` is not among the `symbols` of its table", unused.path);
+        return Err(unused.error(what, "names = { STK001 = \"Acme Foods\" } beside that symbol"));
+    }
     Ok(instruments)
+}
+
+fn display_name(item: &Item<'_, '_>) -> Result<String> {
+    let allowed = format!("a text of up to {NAME_LENGTH_MAX} characters on one line");
+    let name = item.noted(|item| item.text(&allowed))?;
+    if name.chars().count() > NAME_LENGTH_MAX || name.contains(char::is_control) {
+        return Err(item.error(format!("`{}` is no name", item.path), allowed));
+    }
+    Ok(name.to_owned())
 }
 
 fn instrument(mut section: Section<'_, '_>, symbol: Symbol, base: AssetName) -> Result<Instrument> {

@@ -17,6 +17,16 @@ const SYMBOL_LENGTH_MAX: usize = 14;
 const VOLATILITY_AUCTION_S: i64 = 30;
 const CASH: &str = "100000000";
 const SHARES: &str = "100000";
+/// The two words of the made-up names. The lengths have no common divisor, so no name occurs twice.
+const BRANDS: [&str; 17] = [
+    "Avrelo", "Brondal", "Calvorn", "Dunmarr", "Elvikon", "Fenrova", "Galdrin", "Halvexa",
+    "Istrone", "Jorvana", "Kelmor", "Lunvard", "Mervato", "Norbrio", "Orlavin", "Pelgrova",
+    "Quorvex",
+];
+const SECTORS: [&str; 11] = [
+    "Foods", "Energy", "Motors", "Bank", "Health", "Systems", "Mining", "Freight", "Media",
+    "Retail", "Telecom",
+];
 
 /// **Invariants:** there is at least one table, and each has a `symbol` and a `base`.
 #[derive(Debug, Clone)]
@@ -30,7 +40,10 @@ impl DemoStocks {
     /// The stocks that `--symbols` names, or else all of the shipped file.
     pub fn shipped(symbols: &[String]) -> Result<DemoStocks> {
         let mut stocks = DemoStocks::of_file(CONFIGURATION)?;
-        for stock in &mut stocks.instruments {
+        for (index, stock) in stocks.instruments.iter_mut().enumerate() {
+            let name =
+                format!("{} {}", BRANDS[index % BRANDS.len()], SECTORS[index % SECTORS.len()]);
+            stock.insert("name".to_owned(), name.into());
             // Tests move prices faster than this filter's average follows. The daily limit remains.
             stock.remove("percent_price");
             stock["trading"]["volatility_auction_s"] = VOLATILITY_AUCTION_S.into();
@@ -61,6 +74,7 @@ impl DemoStocks {
         for own in tables.filter_map(Value::as_table) {
             let mut table = defaults.cloned().unwrap_or_default();
             table.extend(own.clone());
+            table.remove("names");
             match table.remove("symbols") {
                 Some(Value::Array(symbols)) => {
                     instruments.extend(symbols.into_iter().map(|symbol| renamed(&table, symbol)))
@@ -91,6 +105,7 @@ impl DemoStocks {
         );
         let mut table = renamed(&self.instruments[0], symbol.into());
         table["reference_price"] = OTHER_PRICE.into();
+        table.remove("name");
         Ok(table)
     }
 

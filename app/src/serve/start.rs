@@ -123,6 +123,12 @@ impl<'a> Startup<'a> {
         let first = demo.as_ref().unwrap_or(&config).venue.instruments.first();
         config.local.gateway.example_stock =
             first.filter(|first| first.is_stock()).map(|stock| stock.definition.symbol.to_string());
+        for instrument in
+            demo.iter().flat_map(|demo| &demo.venue.instruments).chain(&config.venue.instruments)
+        {
+            let symbol = instrument.definition.symbol.to_string();
+            config.local.gateway.names.extend(instrument.name.clone().map(|name| (symbol, name)));
+        }
         config.local.standby.compared = compared::values(args, markets, &config);
         // A killed process may have left its ready file behind.
         remove_ready_file(args);

@@ -101,6 +101,17 @@ impl Account {
         self.activity.get(&instrument)
     }
 
+    /// The instruments on which it has closed orders, the one with the latest first.
+    pub fn recent_instruments(&self) -> Vec<InstrumentId> {
+        let mut latest =
+            Vec::from_iter(self.activity.iter().filter_map(|(instrument, activity)| {
+                let keys = activity.closed.keys();
+                Some((keys.get(keys.len().checked_sub(1)?)?.order, *instrument))
+            }));
+        latest.sort_unstable();
+        latest.into_iter().rev().map(|(_, instrument)| instrument).collect()
+    }
+
     fn activity(&mut self, instrument: InstrumentId, kept: Kept) -> &mut Activity {
         let begin = || Activity::new((self.id, instrument), kept, Gone::before(self.known_from));
         self.activity.entry(instrument).or_insert_with(begin)

@@ -1,5 +1,6 @@
 //! The limits and switches of a gateway. All of them are local: none influences an event.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -131,6 +132,8 @@ pub struct Options {
     pub generated_symbols: Vec<String>,
     /// Set on a stock exchange, for advice.
     pub example_stock: Option<String>,
+    /// The names that the configuration gives to symbols, for the web UI.
+    pub names: BTreeMap<String, String>,
     /// It keeps the recent requests of bots, and their problems.
     pub logs_requests: bool,
     /// It logs the first time of each such problem.
@@ -211,6 +214,7 @@ impl Default for Options {
             demo_folder: None,
             generated_symbols: Vec::new(),
             example_stock: None,
+            names: BTreeMap::new(),
             plays_generated_markets: false,
             admin_remote: false,
             origins: Vec::new(),

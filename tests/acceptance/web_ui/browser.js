@@ -123,3 +123,34 @@ export async function hasRow(page, selector, pattern) {
     throw new Error(`${error.message} in ${selector}:\n${(await rows()).join('\n')}`);
   });
 }
+
+/** Asserts that no two visible texts share a part of the screen. */
+export async function hasNoOverlap(page, what) {
+  const found = await page.evaluate(() => {
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    const boxes = [];
+    for (let node; (node = walker.nextNode()); ) {
+      if (!node.data.trim() || !node.parentElement.checkVisibility({ visibilityProperty: true, opacityProperty: true })) continue;
+      const range = document.createRange();
+      range.selectNodeContents(node);
+      for (let { left, right, top, bottom } of range.getClientRects()) {
+        for (let parent = node.parentElement; parent; parent = parent.parentElement) {
+          if (getComputedStyle(parent).overflow === 'visible') continue;
+          const clip = parent.getBoundingClientRect();
+          [left, right] = [Math.max(left, clip.left), Math.min(right, clip.right)];
+          [top, bottom] = [Math.max(top, clip.top), Math.min(bottom, clip.bottom)];
+        }
+        // A bar that stays in place covers what scrolls below it.
+        const layer = node.parentElement.closest('nav, thead, dialog');
+        boxes.push({ left, right, top, bottom, layer, text: node.data.trim() });
+      }
+    }
+    const shared = (one, other, from, to) => Math.min(one[to], other[to]) - Math.max(one[from], other[from]);
+    const overlap = (one, other) =>
+      one.layer === other.layer && shared(one, other, 'left', 'right') > 1 && shared(one, other, 'top', 'bottom') > 5;
+    return boxes.flatMap((one, index) =>
+      boxes.slice(0, index).filter((other) => overlap(one, other)).map((other) => `${other.text} / ${one.text}`),
+    );
+  });
+  assert.deepEqual(found, [], `texts overlap in ${what}`);
+}

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { SIZES, browse, drawn, has, hasRow, isAccessible, isSilent, picture, scratch, text } from './browser.js';
+import { SIZES, browse, drawn, has, hasNoOverlap, hasRow, isAccessible, isSilent, picture, scratch, text } from './browser.js';
 import { Exchange, eventually, until } from './exchange.js';
 
 const [binary, bot, ...botArguments] = process.argv.slice(2);
@@ -29,6 +29,7 @@ async function look(page, name) {
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), SIZES[size].width, name);
     const cutOff = await page.$$eval('.quotes td', (cells) => cells.find((cell) => cell.scrollWidth > cell.clientWidth)?.textContent);
     assert.equal(cutOff, undefined);
+    await hasNoOverlap(page, `${name} in a ${size}`);
   }
   await isAccessible(page, name);
 }
@@ -49,7 +50,11 @@ async function runBotAndCurl(page) {
 async function sortAndSearch(page) {
   await show(page, 'market');
   await countOf(page, 'Trading', 100);
-  await hasRow(page, '.quotes', /^STK100 \| \d+\.\d\d \| .*\d % \| [\d,]+ USD \| .?0\.\d\d \| Trading/);
+  await hasRow(page, '.quotes', /^STK100 \| \w+ \w+ \| \d+\.\d\d \| .*\d % \| [\d,]+ USD \| .?0\.\d\d \| Trading/);
+  await eventually(async () => {
+    const values = (await column(page, 'volume')).map((value) => Number(value.replace(/\D/g, '')));
+    assert.deepEqual(values, values.toSorted((one, other) => other - one));
+  });
   await page.click('.quotes th.last button');
   await eventually(async () => {
     const prices = (await column(page, 'last')).map(Number);
@@ -62,6 +67,19 @@ async function sortAndSearch(page) {
   await countOf(page, 'Halted', 10);
   await page.fill('#v-market input', '');
   await countOf(page, 'Trading', 90);
+}
+
+async function seeOrdersOfManySymbols(page) {
+  const symbols = Array.from({ length: 15 }, (_, index) => `STK0${85 + index}`);
+  for (const symbol of symbols) await exchange.send('A', 'order', { symbol, side: 'BUY', type: 'MARKET', quantity: '1' });
+  await page.reload();
+  await show(page, 'orders');
+  for (const symbol of symbols) await hasRow(page, '#all-orders', new RegExp(`Buy ${symbol} .* Filled`));
+  await has(page, '#performance', /Prices: generated \(16 symbols\)/);
+  for (const view of ['orders', 'faults', 'venues', 'cluster', 'latency', 'requests']) {
+    await show(page, view);
+    await look(page, view);
+  }
 }
 
 async function place(page, timeInForce, price) {
@@ -125,6 +143,7 @@ try {
   await look(page, 'trade');
   await show(page, 'venues');
   await has(page, '#v-venues', /Venues: STK001o.*This exchange/);
+  await seeOrdersOfManySymbols(page);
   await sortAndSearch(page);
   await watchTheClose(page);
   isSilent(page);

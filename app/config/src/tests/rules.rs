@@ -266,8 +266,15 @@ fn mistakes_in_a_stock_exchange_are_named() {
     const STOCKS: &str = include_str!("../../../../docs/reference/stocks.toml");
     for (right, wrong, named) in [
         ("America/New_York", "America/NewYork", "America/NewYork"),
-        ("2027-02-15", "2027-02-30", "2027-02-30"),
-        ("2027-11-26", "2027-11-25", "2027-11-25"),
+        ("# holidays = [\"2027-03-01", "holidays = [\"2027-02-30", "2027-02-30"),
+        (
+            "# early_closes = [{ date = \"2027-03-02",
+            "early_closes = [{ date = \"2027-03-06",
+            "2027-03-06",
+        ),
+        ("\"NYSE\"", "\"LSE\"", "NYSE"),
+        ("# names = { STK001", "names = { STK021", "STK021"),
+        ("# generated = true", "generated = { intraday = 1 }", "intraday"),
         ("asset = \"quote\"", "asset = \"USD\"", "quote"),
         ("\"STK002\"", "\"STK001\"", "STK001"),
         ("lot_size =", "lot_sizes =", "lot_size"),

@@ -12,8 +12,11 @@ use protocol::{Bytes, Envelope, KeyKind, TransferDirection};
 use serde::Deserialize;
 
 use super::futures::write_positions;
-use super::request::{Admin, AdminResult, amount, find, object, rejection};
+use super::request::{Admin, AdminResult, amount, find, list, object, rejection};
 use accounts::{Account, Key};
+
+/// The web UI shows this many orders, so it needs no more symbols.
+const RECENT_SYMBOLS_MAX: usize = 400;
 
 const KEY_CHARACTERS: &[u8; 64] =
     b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789ab";
@@ -93,6 +96,14 @@ impl Admin<'_> {
         let core = self.core()?;
         let account = find(&core.views, name)?;
         Ok(object(|json| write_account(json, &core.views, account)))
+    }
+
+    pub(super) fn recent_symbols(&self, name: &str) -> AdminResult {
+        let core = self.core()?;
+        let recent =
+            find(&core.views, name)?.recent_instruments().into_iter().take(RECENT_SYMBOLS_MAX);
+        let recent = recent.filter_map(|instrument| core.views.market.any_instrument(instrument));
+        Ok(list(|json| recent.for_each(|instrument| json.text(instrument.symbol()))))
     }
 
     pub(super) async fn define_account(&self) -> AdminResult {

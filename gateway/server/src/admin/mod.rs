@@ -190,6 +190,7 @@ impl Admin<'_> {
             ("GET", ["accounts", name]) => self.account(name),
             ("PUT", ["accounts", name]) => self.change_account(name).await,
             ("GET", ["accounts", name, "performance"]) => self.performance(name).await,
+            ("GET", ["accounts", name, "symbols"]) => self.recent_symbols(name),
             ("GET", ["accounts", name, "keys"]) => self.keys(Some(name)).await,
             ("POST", ["accounts", name, "keys"]) => self.add_key(name).await,
             ("GET", ["keys"]) => self.keys(None).await,

@@ -23,7 +23,9 @@ pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
         }
         (
             "GET",
-            ["orders", _, "life"] | ["accounts", _, "performance"] | ["trace" | "accounts", _],
+            ["orders", _, "life"]
+            | ["accounts", _, "performance" | "symbols"]
+            | ["trace" | "accounts", _],
         )
         | ("PUT", ["instruments", _, "status" | "phase"])
         | ("DELETE", ["instruments", _, "halt"])

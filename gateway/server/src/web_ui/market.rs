@@ -1,6 +1,8 @@
 //! `/page/market`: what the table of all symbols needs beside their tickers. Through the API, that would take two
 //! requests for each symbol, from the rate limit of the bots on the same address.
 
+use std::collections::BTreeMap;
+
 use gateway_core::calendar::write_trading_day;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::{Instrument, Market};
@@ -9,10 +11,15 @@ use protocol::{Amount, Side};
 /// The levels of each side that count for the imbalance.
 const LEVELS: usize = 5;
 
-pub(super) fn rows(market: &Market) -> String {
+pub(super) fn rows(market: &Market, names: &BTreeMap<String, String>) -> String {
     Json::list(TimeUnit::Millisecond, |json| {
         for instrument in market.all_instruments() {
-            json.object(|json| write_row(instrument, json));
+            json.object(|json| {
+                write_row(instrument, json);
+                if let Some(name) = names.get(instrument.symbol()) {
+                    json.text_field("name", name);
+                }
+            });
         }
     })
 }

@@ -34,7 +34,10 @@ pub(crate) async fn handle(spot: &Api, peer: &Peer, request: Request) -> Respons
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     let is_wanted = reads && (path != "/" || wants_html(request.headers()));
     if name == "market" && reads {
-        let mut response = json(StatusCode::OK, market::rows(&gateway.views().views.market));
+        let mut response = json(
+            StatusCode::OK,
+            market::rows(&gateway.views().views.market, &gateway.options.names),
+        );
         // After a failover, the page is that of another node.
         if let Some(origin) = configured_origin(&gateway.options, request.headers()) {
             allow_origin(&mut response, origin);

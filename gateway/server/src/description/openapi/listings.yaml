@@ -234,6 +234,21 @@
         "409": { $ref: "#/components/responses/Conflict" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/accounts/{name}/symbols:
+    get:
+      operationId: adminRecentSymbols
+      tags: [Admin]
+      summary: Up to 400 symbols on which an account has closed orders, the latest first
+      security: [{ Token: [] }]
+      parameters:
+        - { name: name, in: path, required: true, schema: { $ref: "#/components/schemas/AccountName" } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { type: string } } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /admin/v1/accounts/{name}/positions:
     get:
       operationId: adminPositions
