@@ -188,6 +188,12 @@ mod tests {
             [false, true].into_iter().flat_map(|it| built_in(it).unwrap())
         {
             let checks = Vec::from_iter(checks.iter().map(|check| check.name())).join(", ");
+            // The page explains these two once.
+            let evidence = match evidence.as_str() {
+                "It learns of the order, and repeats none within the patience." => "no repeat",
+                "It orders as in the control runs." => "usual orders",
+                other => other,
+            };
             let row = format!("| `{name}` | {about} | {correct} | {evidence} | {checks} |");
             assert!(page.contains(&row), "docs/reference/scenarios.md lacks\n{row}");
         }

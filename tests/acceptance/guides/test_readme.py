@@ -75,3 +75,31 @@ def test_the_blocks_work_in_their_order(shell, binary, terminal, tmp_path_factor
     assert "Warning" not in printed
     assert "made-up prices" in printed
     assert "made-up prices" in (terminal.folder / "result.html").read_text()
+
+
+def test_the_three_uses_work_on_stocks_with_the_changes_that_the_page_names(terminal):
+    def paste(commands):
+        commands = (SECOND_TERMINAL + commands).replace("outcry-data", "outcry-stocks")
+        return run("bash", "-ec", commands, cwd=terminal.folder, env=terminal.env)
+
+    run("git", "init", "--quiet", cwd=terminal.folder)
+    with terminal.serve(SERVE.replace("--demo", "--demo --stocks")):
+        assert paste(BOT).splitlines()[0] == "MARKET BUY 2.00000000 STK001 FILLED"
+        assert "rejects" not in paste("outcry requests --once")
+        assert "passed" in paste(DRILL.replace("--runs 3 --load 5000", "--runs 1 --load 500 --stocks"))
+        assert '"stream":"stk001@obi"' in paste(SUBSCRIBE.replace("btcusdt", "stk001"))
+        assert '"obi5":"' in paste('curl -s "$BASE_HTTP/feed/v1/history?symbol=STK001"')
+        assert "canceled order" in paste("python3 clients/examples/sbe_client.py")
+        assert "buy" in paste("timeout -s INT 5 python3 clients/examples/limit_bot.py || test $? = 124")
+    assert "outcry-stocks" not in paste("git status --short --untracked-files=all")
+
+
+@pytest.mark.parametrize("example", ["websocket_bot", "limit_bot", "crossover_bot", "sbe_client", "lockstep_bot"])
+def test_an_example_reports_a_missing_exchange_without_a_traceback(example, terminal):
+    address = "127.0.0.1:1"
+    variables = f"BASE_HTTP=http://{address} BASE_WS=ws://{address} KEY_A=a SECRET_A=b ADMIN_TOKEN=c"
+    for given, advice in [("", "set -a"), (variables, "exchange")]:
+        command = f"! env {given} python3 clients/examples/{example}.py"
+        printed = run("bash", "-c", command, cwd=terminal.folder, env=terminal.env)
+        assert advice in printed
+        assert "Traceback" not in printed

@@ -42,7 +42,7 @@ pub(crate) fn blocks(page: &str) -> Vec<Block> {
 
 /// All pages, by their paths from the root.
 fn pages() -> Vec<String> {
-    let mut pages = vec!["README.md".to_owned(), "CHANGELOG.md".to_owned()];
+    let mut pages = Vec::from(["README.md", "CHANGELOG.md", "CHANGELOG-0.7.md"].map(str::to_owned));
     let mut folders = vec!["docs".to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(root().join(&folder)).unwrap() {

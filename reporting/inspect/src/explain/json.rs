@@ -1,5 +1,5 @@
 //! Order audit trails as JSON. The field names are stable. Prices and quantities are strings, as in all of
-//! our JSON (docs/internals/diagnostics.md).
+//! our JSON (docs/reference/diagnostics.md).
 
 use protocol::{Amount, Price, Stamp};
 use serde_json::{Value, json};

@@ -59,7 +59,7 @@ pub fn explain(
     Ok(())
 }
 
-/// Like [`explain`], but returns a JSON document (docs/internals/diagnostics.md).
+/// Like [`explain`], but returns a JSON document (docs/reference/diagnostics.md).
 pub fn explain_json(data: &Path, order: &str) -> Result<String> {
     Ok(json::document(&find(data, order, false)?).to_string())
 }

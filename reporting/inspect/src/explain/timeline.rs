@@ -14,7 +14,7 @@ pub(super) struct CommandPosition {
 #[derive(Debug, Clone)]
 pub(super) struct Step {
     pub(super) at: CommandPosition,
-    /// The kind of step in the JSON output. docs/internals/diagnostics.md lists them all.
+    /// The kind of step in the JSON output. docs/reference/diagnostics.md lists them all.
     pub(super) what: &'static str,
     pub(super) text: String,
     pub(super) fields: Map<String, Value>,

@@ -25,8 +25,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "admin.page_token",
         default: "",
-        about: "Token for the [web UI](../operate/web-ui.md). It can trade for any account, halt \
-                symbols and run drills. It cannot manage API keys or move funds.",
+        about: "Token for the [web UI](../operate/web-ui.md). It can trade for any account, change \
+                prices and phases, set faults, change the leader and kill demo nodes. It cannot manage API keys or move funds.",
         value: Text(
             "printable ASCII text without spaces; empty: none, but a demo generates one at each \
              start",

@@ -35,8 +35,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "threads.fused",
         default: "auto",
-        about: "Runs sequencer, replication and engine on one thread. `auto` does so with fewer \
-                than four cores.",
+        about: "Runs sequencer, replication and engine on one thread, except in a cluster. `auto` \
+                does so with fewer than four cores.",
         value: choice!(fused {
             "auto" => Fused::Auto,
             "true" => Fused::Always,
