@@ -3,7 +3,7 @@
 //! can take them over, and the thread then sleeps until it gets them back.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, TryLockError};
 use std::thread::{self, Thread};
 
 use anyhow::{Result, anyhow};
@@ -139,7 +139,12 @@ impl FusedStages {
     /// Runs one iteration, unless another thread is running one.
     #[inline]
     fn try_poll(&self) -> Iteration {
-        let Ok(mut held) = self.stages.try_lock() else { return Iteration::WorkRemains };
+        let mut held = match self.stages.try_lock() {
+            Ok(held) => held,
+            Err(TryLockError::WouldBlock) => return Iteration::WorkRemains,
+            // An inline run has panicked, which may have ended only the task of one connection.
+            Err(TryLockError::Poisoned(_)) => return Iteration::Ended,
+        };
         let Some(stages) = held.as_mut().filter(|stages| stages.failure.is_none()) else {
             return Iteration::Ended;
         };

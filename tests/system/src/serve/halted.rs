@@ -79,6 +79,16 @@ fn a_single_node_halts_before_the_command_until_it_is_skipped() {
 }
 
 #[test]
+fn a_panic_in_the_polling_loop_ends_the_process() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::quiet(folder.path(), "");
+    let mut server = setting.set("threads.waiting", "spin").set("threads.fused", "true").start();
+    poison(&server);
+    let status = until("the process ends", || server.process.ended());
+    assert!(!status.success());
+}
+
+#[test]
 fn one_skip_lets_all_nodes_go_on() {
     let folder = tempfile::tempdir().unwrap();
     let (settings, servers) = three(folder.path(), |it| it);
