@@ -7,7 +7,18 @@ from releases import EXTERNAL_CHECK
 from support.exchange import reserved_port
 from support.paths import ROOT
 
-COMMITS = ["ebfa669", "5ab5ab2", "05f5e46", "512cca6", "4251f6d", "c90c1cb", "43aad3e", "c260968", "db910bf"]
+COMMITS = [
+    "ebfa669",
+    "5ab5ab2",
+    "05f5e46",
+    "512cca6",
+    "4251f6d",
+    "c90c1cb",
+    "43aad3e",
+    "c260968",
+    "db910bf",
+    "33c1278",
+]
 
 
 def test_the_external_check_passes(binary):
