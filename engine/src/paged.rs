@@ -8,6 +8,12 @@ use alloc::vec::Vec;
 use core::hint::cold_path;
 use core::ops::{Index, IndexMut};
 
+/// Returns the usual size of a page or of a table's first part. With debug assertions it is tiny, so that every test
+/// reaches the code that otherwise only large data reaches. No event or hash depends on it.
+pub(crate) const fn size(usual: usize) -> usize {
+    if cfg!(debug_assertions) { 8 } else { usual }
+}
+
 /// The first part doubles up to this length. Then all of it is reserved, which takes no memory until it is used.
 const DOUBLING_MAX: usize = 1_024;
 
@@ -17,7 +23,8 @@ const DOUBLING_MAX: usize = 1_024;
 /// **Invariants:** the pages are used only while `flat` is full. They have room for `paged_len` items, and those after
 /// them are meaningless.
 #[derive(Debug)]
-pub(crate) struct Paged<T, const PAGE: usize = 256, const FLAT: usize = 65_536> {
+pub(crate) struct Paged<T, const PAGE: usize = { size(256) }, const FLAT: usize = { size(65_536) }>
+{
     flat: Vec<T>,
     pages: Vec<Box<[T; PAGE]>>,
     paged_len: usize,

@@ -3,7 +3,7 @@
 use crate::order_manager::ledger::Row;
 use crate::order_manager::stops::Stops;
 use crate::order_manager::trailing::TrailingStops;
-use crate::paged::Paged;
+use crate::paged::{Paged, size};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use protocol::futures::*;
@@ -160,7 +160,7 @@ pub(crate) struct Futures {
     pub(crate) wallets: BTreeMap<AssetId, AssetName>,
     /// Indexed by account id. It ends with the last account that has used futures.
     pub(crate) accounts: Vec<FuturesAccount>,
-    pub(crate) holdings: Paged<Holding, 16, 256>,
+    pub(crate) holdings: Paged<Holding, { size(16) }, { size(256) }>,
     pub(crate) algos: BTreeMap<AlgoId, Algo>,
     /// The number of algo orders ever accepted.
     pub(crate) algos_accepted: u64,

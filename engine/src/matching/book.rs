@@ -7,7 +7,7 @@ use crate::matching::ladder::Ladder;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase, Slab};
 use crate::order_manager::divisor::Divisor;
-use crate::paged::Paged;
+use crate::paged::{Paged, size};
 use protocol::{Amount, Price, Quantity, Side};
 
 /// One price level, as published in market data.
@@ -58,8 +58,8 @@ impl Queue {
 }
 
 /// Their parts are small, because each of thousands of books may have a few levels.
-type Queues = Paged<Queue, 64, 4_096>;
-type FreeQueues = Paged<u32, 64, 4_096>;
+type Queues = Paged<Queue, { size(64) }, { size(4_096) }>;
+type FreeQueues = Paged<u32, { size(64) }, { size(4_096) }>;
 
 /// **Invariants:** a level exists exactly while orders rest at it, and its totals are the sums of those
 /// orders. The book is never crossed between commands, except during an auction.

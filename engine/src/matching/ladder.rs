@@ -8,7 +8,7 @@
 
 use crate::order_manager::divisor::{Divisor, gcd};
 use crate::order_manager::table::NONE;
-use crate::paged::Paged;
+use crate::paged::{Paged, size};
 use crate::prefetch::prefetch;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -58,8 +58,8 @@ pub(crate) struct Ladder {
     grid: Divisor,
     best: u32,
     best_key: u64,
-    pages: Paged<Page, 8, 256>,
-    free: Paged<u32, 64, 256>,
+    pages: Paged<Page, { size(8) }, { size(256) }>,
+    free: Paged<u32, { size(64) }, { size(256) }>,
     by_number: BTreeMap<u64, u32>,
     page_cache: Vec<CachedPage>,
     /// Pages opened since the grid unit was last checked.

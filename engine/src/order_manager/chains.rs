@@ -8,7 +8,7 @@
 //! command moves more than a few orders, however many are open.
 
 use crate::matching::order_index::OrderIndex;
-use crate::paged::Paged;
+use crate::paged::{Paged, size};
 use core::ops::Range;
 
 /// The buckets that are added or removed in one step, and those of the smallest table.
@@ -38,7 +38,7 @@ pub(crate) trait Links {
 #[derive(Debug)]
 pub(crate) struct Chains {
     /// The first entry of each chain.
-    first: Paged<OrderIndex, 1_024, 262_144>,
+    first: Paged<OrderIndex, { size(1_024) }, { size(262_144) }>,
     /// The number of buckets, rounded up to a power of two, less one.
     mask: usize,
     len: usize,

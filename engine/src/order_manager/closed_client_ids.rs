@@ -7,6 +7,7 @@
 
 use crate::order_manager::orders::Owner;
 use crate::order_manager::table::mix;
+use crate::paged;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -17,7 +18,7 @@ use protocol::{AccountId, InstrumentId, SECOND_NS, Stamp, record};
 
 /// Beyond this many ids, the oldest are evicted early.
 const IDS_MAX: u64 = 1 << 22;
-const PAGE_IDS: u64 = 256;
+const PAGE_IDS: u64 = paged::size(256) as u64;
 /// Each hash table doubles by itself, so no insert moves more than a small part of the ids.
 const SHARDS: usize = 1_024;
 /// The most evicted ids that are removed for each new one, and at each tick.
@@ -315,7 +316,8 @@ mod tests {
         let found = [3_997, 3_998, 4_000].map(|number| names.find(&key(number), at(11)));
         assert_eq!(found, [None, Some(at(11)), Some(at(2))]);
         (0..20).for_each(|_| names.pass_time(at(12)));
-        assert_eq!((indexed(&names), names.entries.pages.len()), (1_001, 5));
+        let pages = 5_001_u64.div_ceil(PAGE_IDS) - 4_000 / PAGE_IDS;
+        assert_eq!((indexed(&names), names.entries.pages.len() as u64), (1_001, pages));
     }
 
     #[test]

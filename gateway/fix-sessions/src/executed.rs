@@ -29,7 +29,7 @@ pub(crate) struct ExecutedIds {
 /// A request with the [`id_hash`] of its ClOrdID.
 pub(crate) type Entry = (u64, Executed);
 
-const BLOCK_ENTRIES: usize = 512;
+const BLOCK_ENTRIES: usize = if cfg!(debug_assertions) { 4 } else { 512 };
 
 /// Every order adds an id, and few are ever looked up. So they are only appended, and a search indexes the new ones.
 /// Of equal ids the last one counts.

@@ -8,7 +8,7 @@ use protocol::{Stamp, Text};
 
 use crate::message::StoredMessage;
 
-const BLOCK_MESSAGES: usize = 256;
+const BLOCK_MESSAGES: usize = if cfg!(debug_assertions) { 4 } else { 256 };
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct MessageQueue {
