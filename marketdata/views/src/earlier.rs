@@ -11,7 +11,7 @@ use crate::synthetic::SyntheticCandles;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Earlier {
-    Synthetic(Box<SyntheticCandles>),
+    Synthetic(Arc<SyntheticCandles>),
     Past(Arc<PastCandles>),
 }
 

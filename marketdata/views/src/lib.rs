@@ -72,7 +72,7 @@ pub use reference::{Bucket, Reference};
 pub use signal_history::{SignalHistory, SignalSample};
 pub use signals::{BestLevels, LevelBook, ObiDepth, ObiDepths, Signals};
 pub use snapshot::FrozenMarket;
-pub use ticker::{AveragePrice, Ticker, WINDOW_MAX_NS};
+pub use ticker::{AveragePrice, DetachedTicker, Ticker, WINDOW_MAX_NS};
 pub use trades::{AggregateTrade, TradeRow, Trades};
 
 /// The amount of history that is kept per instrument. 0 counts as 1.

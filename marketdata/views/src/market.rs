@@ -13,7 +13,7 @@ use crate::past::Past;
 use crate::pauses::{Pause, Pauses};
 use crate::reference::{Bucket, Reference};
 use crate::synthetic::SyntheticCandles;
-use crate::ticker::{self, AveragePrice, Ticker};
+use crate::ticker::{self, AveragePrice, DetachedTicker, Ticker};
 use crate::trades::{TradeRow, Trades};
 use generator::PricePath;
 use protocol::calendar::TradingCalendar;
@@ -489,13 +489,13 @@ impl Instrument {
         self.calendar = calendar.has_day_ends().then(|| Arc::new(*calendar));
         self.candles.pauses.set_calendar(self.calendar.as_ref());
         if let Some(Earlier::Synthetic(history)) = &mut self.candles.earlier {
-            history.set_calendar(self.calendar.as_ref());
+            Arc::make_mut(history).set_calendar(self.calendar.as_ref());
         }
     }
 
-    fn set_synthetic_history(&mut self, mut candles: Box<SyntheticCandles>) {
+    fn set_synthetic_history(&mut self, mut candles: SyntheticCandles) {
         candles.set_calendar(self.calendar.as_ref());
-        self.candles.earlier = Some(Earlier::Synthetic(candles));
+        self.candles.earlier = Some(Earlier::Synthetic(Arc::new(candles)));
         self.set_contract_past(ContractPast { prices: None, fundings: None });
     }
 
@@ -580,8 +580,15 @@ impl Instrument {
 
     /// The price that tickers show: that of the newest trade, or else the last one of the earlier history.
     pub fn ticker_price(&self) -> Option<Price> {
-        let earlier = || Some(self.candles.earlier.as_ref()?.last()?.0);
-        self.ticker_trade().map(|last| last.price).or_else(earlier).filter(|_| !self.is_delisted)
+        self.detached_ticker_price()()
+    }
+
+    /// Like [`Instrument::ticker_price`] as of now. A generated price is computed only when the result is called.
+    pub fn detached_ticker_price(&self) -> impl FnOnce() -> Option<Price> + Send + use<> {
+        let traded = self.ticker_trade().map(|last| last.price);
+        let earlier = self.candles.earlier.clone();
+        let is_shown = !self.is_delisted;
+        move || traded.or_else(|| Some(earlier?.last()?.0)).filter(|_| is_shown)
     }
 
     /// The newest trade, unless a venue's history is newer.
@@ -594,12 +601,22 @@ impl Instrument {
     /// [`WINDOW_MAX_NS`](crate::WINDOW_MAX_NS)); the window begins on the minute before, as that of
     /// `GET ticker` does. A `now` before the newest trade counts as that trade's stamp.
     pub fn rolling(&self, window_ns: u64, now: Stamp) -> Ticker {
+        self.detached_rolling(window_ns, now).complete()
+    }
+
+    /// Like [`Instrument::rolling`], for a caller that completes it later.
+    pub fn detached_rolling(&self, window_ns: u64, now: Stamp) -> DetachedTicker {
         self.shown(ticker::rolling(&self.candles, self.ticker_trade(), window_ns, self.as_of(now)))
     }
 
     /// Statistics of the day that contains `now`, in the time zone `offset_minutes` east of UTC. The close
     /// stamp is the day's last nanosecond.
     pub fn trading_day(&self, now: Stamp, offset_minutes: i32) -> Ticker {
+        self.detached_trading_day(now, offset_minutes).complete()
+    }
+
+    /// Like [`Instrument::trading_day`], for a caller that completes it later.
+    pub fn detached_trading_day(&self, now: Stamp, offset_minutes: i32) -> DetachedTicker {
         let now = self.as_of(now);
         self.shown(ticker::trading_day(&self.candles, self.ticker_trade(), now, offset_minutes))
     }
@@ -649,13 +666,8 @@ impl Instrument {
         self.candles.stops.since().map_or(now, |since| since.min(now))
     }
 
-    fn shown(&self, ticker: Ticker) -> Ticker {
-        let Ticker { open_stamp, close_stamp, .. } = ticker;
-        if self.is_delisted {
-            Ticker { open_stamp, close_stamp, ..Ticker::default() }
-        } else {
-            ticker
-        }
+    fn shown(&self, ticker: DetachedTicker) -> DetachedTicker {
+        if self.is_delisted { ticker.emptied() } else { ticker }
     }
 
     /// The reference price as of `now`, if there is one.

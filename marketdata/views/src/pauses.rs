@@ -60,6 +60,11 @@ impl Pauses {
         self.0.iter()
     }
 
+    /// Copies the pauses that end after this time.
+    pub(crate) fn since(&self, time: Stamp) -> Pauses {
+        Pauses(self.overlapping(time, Stamp::NEVER).cloned().collect())
+    }
+
     fn overlapping(&self, open: Stamp, end: Stamp) -> impl Iterator<Item = &Pause> {
         let first = self.0.partition_point(|pause| pause.until <= open);
         self.0.range(first..).take_while(move |pause| pause.from < end)

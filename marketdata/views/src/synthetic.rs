@@ -35,19 +35,16 @@ impl PartialEq for SyntheticCandles {
 }
 
 impl SyntheticCandles {
-    pub(crate) fn of_model(model: PriceModel, definition: &InstrumentDefinition) -> Box<Self> {
-        Box::new(SyntheticCandles {
+    pub(crate) fn of_model(model: PriceModel, definition: &InstrumentDefinition) -> Self {
+        SyntheticCandles {
             path: PricePath::new(model, definition),
             hours: Hours::default(),
             sessions: OnceLock::new(),
             event: None,
-        })
+        }
     }
 
-    pub(crate) fn of_event(
-        event: SyntheticHistorySet,
-        definition: &InstrumentDefinition,
-    ) -> Box<Self> {
+    pub(crate) fn of_event(event: SyntheticHistorySet, definition: &InstrumentDefinition) -> Self {
         let SyntheticHistory { seed, price, tick, step, volume_per_second } = event.history;
         let model = PriceModel {
             seed,
@@ -61,7 +58,7 @@ impl SyntheticCandles {
             trend: 0,
             has_book: false,
         };
-        Box::new(SyntheticCandles { event: Some(event), ..*Self::of_model(model, definition) })
+        SyntheticCandles { event: Some(event), ..Self::of_model(model, definition) }
     }
 
     pub(crate) fn set_calendar(&mut self, calendar: Option<&Arc<TradingCalendar>>) {

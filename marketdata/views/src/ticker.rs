@@ -4,6 +4,7 @@ use crate::bar::Bar;
 use crate::candles::Candles;
 use crate::earlier::Earlier;
 use crate::interval::Interval;
+use crate::pauses::Pauses;
 use crate::trades::TradeRow;
 use protocol::instrument::filter;
 use protocol::{
@@ -64,10 +65,10 @@ pub(crate) fn rolling(
     last: Option<&TradeRow>,
     window_ns: u64,
     now: Stamp,
-) -> Ticker {
+) -> DetachedTicker {
     let now = now.max(candles.latest());
     let open = Stamp(now.0.saturating_sub(window_ns.min(WINDOW_MAX_NS)));
-    ticker(candles, last, Interval::Minutes1.open_time(open, 0), now)
+    DetachedTicker::of(candles, last, Interval::Minutes1.open_time(open, 0), now)
 }
 
 /// Statistics of the day that holds `now`.
@@ -76,68 +77,101 @@ pub(crate) fn trading_day(
     last: Option<&TradeRow>,
     now: Stamp,
     offset_minutes: i32,
-) -> Ticker {
+) -> DetachedTicker {
     let now = now.max(candles.latest());
     let open = Interval::Days1.open_time(now, offset_minutes);
-    ticker(candles, last, open, Interval::Days1.close_time(now, offset_minutes))
+    DetachedTicker::of(candles, last, open, Interval::Days1.close_time(now, offset_minutes))
 }
 
-/// Statistics of all trades since `open_stamp`, which is on a minute.
-fn ticker(
-    candles: &Candles,
-    last: Option<&TradeRow>,
+/// A ticker of one moment whose generated part is still missing. That part takes a good part of a millisecond, and can
+/// be added while trading goes on.
+#[derive(Debug, Default)]
+pub struct DetachedTicker {
     open_stamp: Stamp,
     close_stamp: Stamp,
-) -> Ticker {
-    let earlier = candles.earlier.as_ref();
-    let previous_close = candles.pauses.price_at(open_stamp);
-    let previous_close =
-        previous_close.or_else(|| candles.close_before(Interval::Minutes1, open_stamp));
-    let previous_close = previous_close.or_else(|| earlier?.price_before(open_stamp));
-    let previous_close = previous_close.unwrap_or(Price::ZERO);
-    let quiet = Ticker {
-        open_stamp,
-        close_stamp,
-        open: previous_close,
-        high: previous_close,
-        low: previous_close,
-        last: previous_close,
-        previous_close,
-        ..Ticker::default()
-    };
-    let Some(bar) = since(candles, open_stamp) else {
-        return quiet;
-    };
-    let change = i128::from(bar.close.0) - i128::from(bar.open.0);
-    Ticker {
-        open: bar.open,
-        high: bar.high,
-        low: bar.low,
-        last: bar.close,
-        last_quantity: last.map_or(Quantity::ZERO, |last| last.quantity),
-        volume: bar.volume,
-        quote: bar.quote,
-        trades: bar.trades,
-        first_trade: bar.first_trade,
-        last_trade: bar.last_trade,
-        weighted_average: ratio(bar.quote, bar.volume, bar.volume.0 / 2).unwrap_or(Price::ZERO),
-        change: Amount(change),
-        change_percent_thousandths: percent_thousandths(change, bar.open),
-        ..quiet
+    /// The trades in the window, and the price of the last one before it.
+    traded: Option<Bar>,
+    close_before: Option<Price>,
+    last_quantity: Quantity,
+    earlier: Option<Earlier>,
+    pauses: Pauses,
+}
+
+impl DetachedTicker {
+    /// Statistics of all trades since `open_stamp`, which is on a minute.
+    fn of(
+        candles: &Candles,
+        last: Option<&TradeRow>,
+        open_stamp: Stamp,
+        close_stamp: Stamp,
+    ) -> DetachedTicker {
+        DetachedTicker {
+            open_stamp,
+            close_stamp,
+            traded: traded_since(candles, open_stamp),
+            close_before: candles.close_before(Interval::Minutes1, open_stamp),
+            last_quantity: last.map_or(Quantity::ZERO, |last| last.quantity),
+            earlier: candles.earlier.clone(),
+            pauses: candles.pauses.since(open_stamp),
+        }
+    }
+
+    /// Returns a ticker of the same window in which everything is 0.
+    pub(crate) fn emptied(self) -> DetachedTicker {
+        let DetachedTicker { open_stamp, close_stamp, .. } = self;
+        DetachedTicker { open_stamp, close_stamp, ..DetachedTicker::default() }
+    }
+
+    pub fn complete(self) -> Ticker {
+        let DetachedTicker { open_stamp, close_stamp, last_quantity, .. } = self;
+        let earlier = self.earlier.as_ref();
+        let previous_close = self.pauses.price_at(open_stamp).or(self.close_before);
+        let previous_close = previous_close.or_else(|| earlier?.price_before(open_stamp));
+        let previous_close = previous_close.unwrap_or(Price::ZERO);
+        let quiet = Ticker {
+            open_stamp,
+            close_stamp,
+            open: previous_close,
+            high: previous_close,
+            low: previous_close,
+            last: previous_close,
+            previous_close,
+            ..Ticker::default()
+        };
+        let before = earlier.and_then(|earlier| earlier.bar(open_stamp, Stamp::NEVER));
+        let traded = self.pauses.complete(self.traded, open_stamp, Stamp::NEVER);
+        let Some(bar) = Bar::merged(before.into_iter().chain(traded)) else {
+            return quiet;
+        };
+        let change = i128::from(bar.close.0) - i128::from(bar.open.0);
+        Ticker {
+            open: bar.open,
+            high: bar.high,
+            low: bar.low,
+            last: bar.close,
+            last_quantity,
+            volume: bar.volume,
+            quote: bar.quote,
+            trades: bar.trades,
+            first_trade: bar.first_trade,
+            last_trade: bar.last_trade,
+            weighted_average: ratio(bar.quote, bar.volume, bar.volume.0 / 2).unwrap_or(Price::ZERO),
+            change: Amount(change),
+            change_percent_thousandths: percent_thousandths(change, bar.open),
+            ..quiet
+        }
     }
 }
 
 /// All trades since a minute: by minutes to the next full hour, then by hours.
-fn since(candles: &Candles, open: Stamp) -> Option<Bar> {
+fn traded_since(candles: &Candles, open: Stamp) -> Option<Bar> {
     let hour = match Interval::Hours1.open_time(open, 0) {
         hour if hour == open => hour,
         _ => Interval::Hours1.next_open(open, 0),
     };
     let minutes = candles.bars_from(Interval::Minutes1, open);
     let minutes = minutes.take_while(|bar| bar.open_stamp < hour);
-    let earlier = candles.earlier.as_ref().and_then(|it| it.bar(open, Stamp::NEVER));
-    let traded = Bar::merged(minutes.chain(candles.bars_from(Interval::Hours1, hour)));
-    Bar::merged(earlier.into_iter().chain(candles.pauses.complete(traded, open, Stamp::NEVER)))
+    Bar::merged(minutes.chain(candles.bars_from(Interval::Hours1, hour)))
 }
 
 /// Returns the average price as defined in docs/internals/rules.md §9. The trades of `earlier` count too.
