@@ -250,12 +250,12 @@ struct DataFolder {
 }
 
 impl EventStore for DataFolder {
-    fn explain(&self, order: &str) -> Result<String, ExplainError> {
+    fn explain(&self, order: &str, until: Option<Sequence>) -> Result<String, ExplainError> {
         let to_error = |error: anyhow::Error| match error.is::<explain::NoSuchOrder>() {
             true => ExplainError::NoSuchOrder(format!("{error:#}")),
             false => ExplainError::Unreadable(format!("{error:#}")),
         };
-        explain::explain_json(&self.data, order).map_err(to_error)
+        explain::explain_json(&self.data, order, until).map_err(to_error)
     }
 
     fn performance(&self, query: PerformanceQuery) -> Result<String, (u16, String)> {

@@ -133,11 +133,11 @@ impl Log {
     }
 
     fn error(&self, order: &str) -> String {
-        format!("{:#}", explain_json(&self.data, order).unwrap_err())
+        format!("{:#}", explain_json(&self.data, order, None).unwrap_err())
     }
 
     fn json(&self, order: &str) -> Value {
-        serde_json::from_str(&explain_json(&self.data, order).unwrap()).unwrap()
+        serde_json::from_str(&explain_json(&self.data, order, None).unwrap()).unwrap()
     }
 
     /// The audit trail of the only matching order.
@@ -224,6 +224,15 @@ fn a_queue_shrinks_before_a_resting_order_and_then_it_fills() {
     assert_eq!(steps(&trail, "rests")[0]["place"], 3);
     let ahead: Vec<_> = steps(&trail, "queue").iter().map(|it| decimal(&it["ahead"])).collect();
     assert_eq!(ahead, [450_000_000, 150_000_000, 0]);
+}
+
+#[test]
+fn a_trail_that_ends_at_a_command_leaves_out_later_ones() {
+    let log = Log::of("alice buy 2 @ 100\nalice cancel #1");
+    let whole = log.json("1");
+    let cancel = whole["upTo"]["sequence"].as_u64().unwrap();
+    let before = explain_json(&log.data, "1", Some(protocol::Sequence(cancel - 1))).unwrap();
+    assert!(whole.to_string().contains("CANCELED") && !before.contains("CANCELED"), "{before}");
 }
 
 #[test]

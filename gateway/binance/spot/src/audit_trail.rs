@@ -27,8 +27,9 @@ pub(crate) fn read(views: &Views, call: &Call<'_>) -> Result<Blocking, ApiError>
         ApiError::new(-1008, text)
     })?;
     let host = Arc::clone(&views.host);
+    let until = views.sequence;
     Ok(Box::new(move || {
-        let trail = host.store.explain(&order);
+        let trail = host.store.explain(&order, Some(until));
         drop(permit);
         trail.map_err(rejection).and_then(|it| only_own_orders(&it, &owner))
     }))

@@ -111,11 +111,11 @@ pub trait NodeStatus: Send + Sync {
 
 /// The node's logs and snapshots on disk.
 pub trait EventStore: Send + Sync {
-    /// Returns an order's audit trail as JSON: its requests, and every event about it. This reads the log, so
-    /// it must be called on a thread that may block.
+    /// Returns an order's audit trail as JSON: its requests, and every event about it, up to the command `until`. This
+    /// reads the log, so it must be called on a thread that may block.
     ///
     /// Errors: the order is not found, or the log cannot be read.
-    fn explain(&self, order: &str) -> Result<String, ExplainError>;
+    fn explain(&self, order: &str, until: Option<Sequence>) -> Result<String, ExplainError>;
 
     /// Returns an account's profit and loss as JSON. This reads the log, too.
     ///
@@ -274,7 +274,7 @@ impl NodeStatus for NotStarted {
 }
 
 impl EventStore for NotStarted {
-    fn explain(&self, _: &str) -> Result<String, ExplainError> {
+    fn explain(&self, _: &str, _: Option<Sequence>) -> Result<String, ExplainError> {
         Err(ExplainError::Unreadable("the exchange is starting".to_owned()))
     }
 

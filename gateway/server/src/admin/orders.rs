@@ -68,7 +68,7 @@ impl Admin<'_> {
     pub(super) async fn audit_trail(&self, id: &str) -> AdminResult {
         let id = named(id)?;
         let host = Arc::clone(&self.gateway.host);
-        let trail = tokio::task::spawn_blocking(move || host.store.explain(&id)).await;
+        let trail = tokio::task::spawn_blocking(move || host.store.explain(&id, None)).await;
         trail.map_err(|_| rejection(500, "the reader of the log failed"))?.map_err(
             |why| match why {
                 ExplainError::NoSuchOrder(what) => rejection(404, what),

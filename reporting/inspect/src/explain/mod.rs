@@ -26,7 +26,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use engine::{Engine, RULES_VERSION};
-use protocol::OrderId;
+use protocol::{OrderId, Sequence};
 use serde_json::Value;
 
 use crate::fault_hits;
@@ -51,7 +51,7 @@ pub fn explain(
     options: ExplainOptions,
     out: &mut dyn Write,
 ) -> Result<()> {
-    let explanation = find(data, order, true)?;
+    let explanation = find(data, order, None, true)?;
     match options.json {
         true => writeln!(out, "{}", serde_json::to_string_pretty(&json::document(&explanation))?)?,
         false => text::write(&explanation, options.all, out)?,
@@ -59,18 +59,26 @@ pub fn explain(
     Ok(())
 }
 
-/// Like [`explain`], but returns a JSON document (docs/reference/diagnostics.md).
-pub fn explain_json(data: &Path, order: &str) -> Result<String> {
-    Ok(json::document(&find(data, order, false)?).to_string())
+/// Like [`explain`], but returns a JSON document (docs/reference/diagnostics.md). Commands after `until` are left out.
+pub fn explain_json(data: &Path, order: &str, until: Option<Sequence>) -> Result<String> {
+    Ok(json::document(&find(data, order, until, false)?).to_string())
 }
 
-fn find(data: &Path, order: &str, shows_progress: bool) -> Result<Explanation> {
+fn find(
+    data: &Path,
+    order: &str,
+    until: Option<Sequence>,
+    shows_progress: bool,
+) -> Result<Explanation> {
+    let until = until.unwrap_or(Sequence(u64::MAX));
     let query = OrderQuery::parse(order)?;
     let folder = Folder::open(data)?;
     let mut progress = Progress::new("explain", shows_progress);
     let search = match query {
-        OrderQuery::Order(id) => find_order(&folder, id, &mut progress)?,
-        OrderQuery::Named(_) | OrderQuery::Algo(_) => find_named(&folder, query, &mut progress)?,
+        OrderQuery::Order(id) => find_order(&folder, id, until, &mut progress)?,
+        OrderQuery::Named(_) | OrderQuery::Algo(_) => {
+            find_named(&folder, query, until, &mut progress)?
+        }
     };
     progress.end();
     let mut hits = fault_hits::of_orders(data)?;
@@ -84,7 +92,12 @@ fn find(data: &Path, order: &str, shows_progress: bool) -> Result<Explanation> {
 }
 
 /// Searches from the newest intact snapshot that is older than the order, or else from the start of the log.
-fn find_order(folder: &Folder, id: OrderId, progress: &mut Progress) -> Result<Search> {
+fn find_order(
+    folder: &Folder,
+    id: OrderId,
+    until: Sequence,
+    progress: &mut Progress,
+) -> Result<Search> {
     let query = OrderQuery::Order(id);
     let first = folder.beginning()?;
     let mut sequences = folder.snapshots.list()?;
@@ -93,6 +106,7 @@ fn find_order(folder: &Folder, id: OrderId, progress: &mut Progress) -> Result<S
         let Ok((facts, state)) = folder.snapshots.read(sequence) else { continue };
         let is_of_use = Engine::reads_state(facts.schema)
             && facts.rules_version <= RULES_VERSION
+            && facts.sequence <= until.0
             && facts.commands_position > first.facts.commands_position;
         if !is_of_use {
             continue;
@@ -102,18 +116,23 @@ fn find_order(folder: &Folder, id: OrderId, progress: &mut Progress) -> Result<S
             continue;
         }
         let begin = ReplayStart { engine, facts };
-        let search = Search::run(folder, begin, query, BTreeSet::new(), progress)?;
+        let search = Search::run(folder, begin, query, BTreeSet::new(), until, progress)?;
         if !search.is_too_late() {
             return Ok(search);
         }
     }
-    Search::run(folder, first, query, BTreeSet::new(), progress)
+    Search::run(folder, first, query, BTreeSet::new(), until, progress)
 }
 
 /// Searches from the start of the log, and a second time if an order got the id by a change.
-fn find_named(folder: &Folder, query: OrderQuery, progress: &mut Progress) -> Result<Search> {
+fn find_named(
+    folder: &Folder,
+    query: OrderQuery,
+    until: Sequence,
+    progress: &mut Progress,
+) -> Result<Search> {
     let run = |also, progress: &mut Progress| {
-        Search::run(folder, folder.beginning()?, query, also, progress)
+        Search::run(folder, folder.beginning()?, query, also, until, progress)
     };
     let mut search = run(BTreeSet::new(), progress)?;
     match search.take_renamed() {

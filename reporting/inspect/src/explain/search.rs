@@ -39,6 +39,8 @@ pub(super) struct Search {
     orders: Option<(OrderId, OrderId)>,
     /// The last command before this pass starts.
     after: u64,
+    /// The last command that it reads.
+    until: Sequence,
     trails: Vec<AuditTrail>,
     older: u64,
 }
@@ -55,6 +57,7 @@ impl Search {
         begin: ReplayStart,
         query: OrderQuery,
         also: BTreeSet<OrderId>,
+        until: Sequence,
         progress: &mut Progress,
     ) -> Result<Search> {
         let mut commands = Commands::of(folder, begin.facts.commands_position)?;
@@ -67,6 +70,7 @@ impl Search {
             events: Vec::new(),
             orders: None,
             after: begin.facts.sequence,
+            until,
             trails: Vec::new(),
             older: 0,
         };
@@ -86,6 +90,9 @@ impl Search {
 
     /// Whether the rest of the log cannot matter: the order is closed, or was created before this pass.
     fn is_over(&self) -> bool {
+        if self.engine.last_sequence() >= self.until {
+            return true;
+        }
         if let OrderQuery::Algo(_) = self.query {
             return !self.trails.is_empty() && self.trails.iter().all(|trail| !trail.is_open());
         }

@@ -88,7 +88,7 @@ fn it_keeps_the_commands_that_a_restored_primary_lacks() {
         let mut report = Vec::new();
         let is_intact = inspect::verify::verify(kept, &mut report).unwrap();
         assert!(is_intact, "{}", String::from_utf8_lossy(&report));
-        inspect::explain::explain_json(kept, &only_copy.to_string()).unwrap();
+        inspect::explain::explain_json(kept, &only_copy.to_string(), None).unwrap();
         let fork = Setting::bare(&sites.folder.path().join("fork"));
         output(|out| copies::fork(kept, None, &fork.data(), out)).unwrap();
         wait_for_orders(&fork.start(), &key, &[only_copy]);
