@@ -6,17 +6,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::Body;
+use axum::body::{Body, HttpBody};
 use axum::extract::ConnectInfo;
 use axum::http::header::CONNECTION;
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::latency::RequestTiming;
 use gateway_core::state::SharedState;
 use gateway_core::wire::fairness::Fault;
-use gateway_core::wire::http::{error_response, json};
+use gateway_core::wire::http::{error_response, json, with_cors};
 use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
 use gateway_core::wire::threads::Thread;
 use gateway_faults::{Disconnect, Faults, handle_http, is_intercepted};
@@ -169,6 +169,7 @@ async fn handle_request(
     }
     let is_reserved_path =
         ["/healthz", "/readyz", "/metrics"].contains(&path) || path.starts_with(ADMIN);
+    let is_query = request.method() == Method::GET;
     let mut response = match peer.is_spare && !is_reserved_path {
         true => {
             let text = "Too many open sockets: see server.sockets_max.";
@@ -183,6 +184,9 @@ async fn handle_request(
             app.call(peer, request).await?
         }
     };
+    if is_query && !fairness.admit_body(response.body().size_hint().lower() as usize) {
+        response = with_cors(error_response(StatusCode::SERVICE_UNAVAILABLE, &ApiError::busy()));
+    }
     if let Some(lag_ms) = app.lag_ms() {
         response.headers_mut().insert(LAG_HEADER, lag_ms.into());
     }

@@ -19,7 +19,7 @@ use crate::wire::activity::Activity;
 use crate::wire::hold::HoldTimer;
 use crate::wire::intercept::Interceptor;
 use crate::wire::load::LoadMeter;
-use crate::wire::outbox::{Close, Outbox};
+use crate::wire::outbox::{Close, Outbox, UNSENT_BYTES_MAX};
 use crate::wire::pool::{Pool, Share};
 use crate::wire::protected::{ProtectedConnection, ProtectedConnections};
 
@@ -35,6 +35,8 @@ pub const RECEIVE_TIMEOUT_MAX: Duration = Duration::from_secs(10);
 /// The limit on unparsed input of all connections together, and each connection's allowance beyond it.
 pub const UNREAD_BYTES_MAX: usize = 64 * 1024 * 1024;
 pub const UNREAD_BYTES_EACH: usize = 4 * 1024;
+/// An HTTP response of this size is sent however much other clients have yet to read.
+const UNSENT_BODY_BYTES_EACH: usize = 1024 * 1024;
 /// A remainder below this size is treated as an error in the estimate of a request's size.
 const ESTIMATE_SLACK_BYTES: usize = 1024;
 
@@ -56,6 +58,8 @@ pub struct Scheduler {
     /// `None` if events are never held.
     pub hold: Option<Arc<HoldTimer>>,
     pub unread: Arc<Pool>,
+    /// Apart from the send queues, so that an HTTP client that does not read closes no stream.
+    unsent_bodies: Arc<Pool>,
     pub sockets: Arc<SocketCounter>,
     pub activity: Activity,
     pub pacer: Pacer,
@@ -119,6 +123,7 @@ impl Scheduler {
             load: Mutex::new(LoadMeter::new(options.assumes_load)),
             hold,
             unread,
+            unsent_bodies: Pool::new(UNSENT_BYTES_MAX, UNSENT_BODY_BYTES_EACH),
             sockets: Arc::default(),
             activity: Activity::default(),
             pacer: Pacer::new(options.time != Time::Machine),
@@ -161,6 +166,7 @@ pub struct Fairness {
     /// Rises in the order in which connections are accepted.
     number: u64,
     unread: Share,
+    unsent_body: Share,
     receive_timeout: Duration,
     state: Mutex<State>,
     resets_on_close: AtomicBool,
@@ -195,6 +201,7 @@ impl Fairness {
         Fairness {
             number: scheduler.sockets.all(),
             unread: scheduler.unread.share(),
+            unsent_body: scheduler.unsent_bodies.share(),
             scheduler: Arc::clone(scheduler),
             receive_timeout,
             state: Mutex::new(state),
@@ -359,8 +366,23 @@ impl Fairness {
         (state.stage, state.measured) = (Stage::Idle, measured);
     }
 
+    /// Counts the body of an HTTP response until it is written. Returns `false` if clients have too much to read
+    /// already, so that it must be rejected.
+    pub fn admit_body(&self, bytes: usize) -> bool {
+        // A body above the limit could otherwise never be sent.
+        let is_alone = || self.scheduler.unsent_bodies.held() == bytes;
+        if bytes <= UNSENT_BODY_BYTES_EACH || self.unsent_body.set(bytes) || is_alone() {
+            return true;
+        }
+        let _ = self.unsent_body.set(0);
+        false
+    }
+
     /// Records that all output was written.
     pub fn written(&self) {
+        if self.unsent_body.bytes() > 0 {
+            let _ = self.unsent_body.set(0);
+        }
         let measured = self.state.lock().measured.take();
         self.latency().written(measured.into_iter());
     }
