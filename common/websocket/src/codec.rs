@@ -63,6 +63,20 @@ impl Codec {
         self.input.unread().len() + parts.map_or(0, |parts| parts.payload.len().max(1))
     }
 
+    /// Whether a close frame is among the frames that are received, but not yet taken.
+    pub fn has_unread_close(&self) -> bool {
+        let mut unread = self.input.unread();
+        while let Some(header) = Header::parse(unread) {
+            if header.first & OPCODE == opcode::CLOSE {
+                return true;
+            }
+            let mask_bytes = if header.is_masked { MASK_BYTES } else { 0 };
+            let frame_length = header.payload_length.saturating_add(header.size + mask_bytes);
+            unread = unread.get(frame_length..).unwrap_or_default();
+        }
+        false
+    }
+
     /// Returns the number of complete messages so far, without control frames.
     #[inline]
     pub const fn message_count(&self) -> u64 {

@@ -240,6 +240,11 @@ impl Fairness {
         self.socket.get().map(|socket| self.scheduler.protected.add(*socket))
     }
 
+    /// Whether the client has closed its socket, however much of its input is still unread.
+    pub(super) fn is_closed_by_peer(&self) -> bool {
+        !platform::closed_by_peer(self.socket.get().copied().into_iter()).is_empty()
+    }
+
     pub fn set_outbox(&self, outbox: &Arc<Outbox>) {
         if self.outbox.set(Arc::downgrade(outbox)).is_ok() {
             self.add_queue(outbox);

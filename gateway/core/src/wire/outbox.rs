@@ -1,17 +1,19 @@
 //! The bounded send queue of one WebSocket or FIX connection.
 
 mod close;
+mod pending;
 mod shared;
 #[cfg(test)]
 mod tests;
 
 pub use close::Close;
+pub use pending::{PendingResponse, ReadPause};
 pub use shared::BinaryMessage;
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicUsize, Ordering};
 use std::task::{Poll, Waker};
 
 use parking_lot::{Mutex, MutexGuard};
@@ -64,9 +66,10 @@ struct Queue {
     burst_writes: u32,
     /// The limits are [`RAISED_LIMIT_FACTOR`] times as high, until the queue is empty.
     has_raised_limits: bool,
-    /// The places of responses that the view thread has yet to build, each as the bytes and the number of the
-    /// frames before it. Nothing behind the first is written.
-    reserved: VecDeque<(usize, usize)>,
+    /// The places of responses that are still being built. Nothing behind the first is written.
+    reserved: VecDeque<Place>,
+    /// The number of places that were ever reserved.
+    places_count: u64,
     /// Whether the last query was invalid, until the connection has taken note of it.
     query_fault: Option<Fault>,
     /// Messages that go out after them: shared messages, and any that were queued later.
@@ -91,6 +94,14 @@ struct Queue {
     /// The task has to run although nothing may be queued.
     is_interrupted: bool,
     pacing: Pacing,
+}
+
+/// A place among the frames that is reserved for a response.
+#[derive(Debug, Clone, Copy)]
+struct Place {
+    number: u64,
+    bytes_before: usize,
+    frames_before: usize,
 }
 
 /// A queued message, and the memory that is charged to this connection for it.
@@ -120,7 +131,8 @@ impl Queue {
     /// Whether there is output that is not held.
     #[inline]
     fn is_due(&self) -> bool {
-        let has_output = self.reserved.front().map_or(!self.is_empty(), |(bytes, _)| *bytes > 0);
+        let has_output =
+            self.reserved.front().map_or(!self.is_empty(), |place| place.bytes_before > 0);
         has_output && (self.is_urgent || self.held_until.is_none()) && self.pacing != Pacing::Paused
     }
 
@@ -130,15 +142,35 @@ impl Queue {
         self.is_interrupted || self.close.is_some() || self.is_due()
     }
 
-    /// Puts the frame that `write` appends into the first reserved place.
-    fn fill_reserved(&mut self, write: impl FnOnce(&mut Vec<u8>)) {
-        let at = self.reserved.pop_front().map_or(self.frames.len(), |(bytes, _)| bytes);
+    /// Reserves the place behind all frames, and returns its number.
+    fn reserve(&mut self) -> u64 {
+        self.places_count += 1;
+        self.reserved.push_back(Place {
+            number: self.places_count,
+            bytes_before: self.frames.len(),
+            frames_before: self.frames_count,
+        });
+        self.places_count
+    }
+
+    /// Removes a place, and returns the bytes before it. A queue that is closed has none.
+    fn release(&mut self, number: u64) -> Option<usize> {
+        let index = self.reserved.binary_search_by_key(&number, |place| place.number).ok()?;
+        self.reserved.remove(index).map(|place| place.bytes_before)
+    }
+
+    /// Puts the frame that `write` appends into a reserved place.
+    fn fill_reserved(&mut self, number: u64, write: impl FnOnce(&mut Vec<u8>)) {
+        let at = self.release(number).unwrap_or(self.frames.len());
         let mut later = self.frames.split_off(at);
         write(&mut self.frames);
         let length = self.frames.len() - at;
         self.frames.append(&mut later);
         self.frames_count += 1;
-        self.reserved.iter_mut().for_each(|it| *it = (it.0 + length, it.1 + 1));
+        for place in self.reserved.iter_mut().filter(|place| place.number > number) {
+            place.bytes_before += length;
+            place.frames_before += 1;
+        }
     }
 
     /// Queues a message for this connection only, made of these parts.
@@ -238,6 +270,8 @@ pub struct Outbox {
     pending_count: AtomicUsize,
     /// The number of [`ReadPause`]s.
     read_pauses: AtomicUsize,
+    /// The client has left, so nobody waits for the responses.
+    is_abandoned: AtomicBool,
     /// A [`Writer`].
     writer: AtomicU8,
 }
@@ -265,6 +299,7 @@ impl Outbox {
             share,
             pending_count: AtomicUsize::new(0),
             read_pauses: AtomicUsize::new(0),
+            is_abandoned: AtomicBool::new(false),
             writer: AtomicU8::new(Writer::Idle as u8),
         }
     }
@@ -405,11 +440,15 @@ impl Outbox {
         } else if queue.pacing == Pacing::Paused {
             return None;
         }
-        if let Some(&(bytes, count)) = queue.reserved.front() {
-            into.extend(queue.frames.drain(..bytes));
-            queue.reserved.iter_mut().for_each(|it| *it = (it.0 - bytes, it.1 - count));
-            queue.frames_count -= count;
-            queue.taken += count as u64;
+        if let Some(&first) = queue.reserved.front() {
+            into.extend(queue.frames.drain(..first.bytes_before));
+            for place in &mut queue.reserved {
+                place.bytes_before -= first.bytes_before;
+                place.frames_before -= first.frames_before;
+            }
+            queue.frames_count -= first.frames_before;
+            queue.taken += first.frames_before as u64;
+            let _ = self.share.set(queue.own_bytes());
             return None;
         }
         match into.is_empty() {
@@ -463,7 +502,12 @@ impl Outbox {
     /// Whether the connection must not read further requests now.
     #[inline]
     pub fn is_reading_paused(&self) -> bool {
-        self.read_pauses.load(Ordering::Acquire) > 0
+        self.read_pauses.load(Ordering::Acquire) > 0 && !self.is_abandoned.load(Ordering::Relaxed)
+    }
+
+    /// Records that the client has left. Its queries end, and the requests that it has sent no longer wait for them.
+    pub(super) fn abandon(&self) {
+        self.is_abandoned.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether the query that was responded to since the last call was invalid.
@@ -581,96 +625,4 @@ fn wake(queue: MutexGuard<'_, Queue>) {
 /// Unlocks the queue, and returns the waker that the caller must wake.
 fn take_waker(mut queue: MutexGuard<'_, Queue>) -> Option<Waker> {
     if queue.is_ready() { queue.waker.take() } else { None }
-}
-
-/// Keeps a connection from reading requests until it is dropped.
-#[derive(Debug)]
-pub struct ReadPause(Arc<Outbox>);
-
-impl ReadPause {
-    pub fn of(outbox: &Arc<Outbox>) -> ReadPause {
-        outbox.read_pauses.fetch_add(1, Ordering::Relaxed);
-        ReadPause(Arc::clone(outbox))
-    }
-}
-
-impl Drop for ReadPause {
-    fn drop(&mut self) {
-        self.0.read_pauses.fetch_sub(1, Ordering::Release);
-        self.0.interrupt();
-    }
-}
-
-/// A pending response for an outbox. It counts as a pending request there until it is dropped.
-#[derive(Debug)]
-pub struct PendingResponse {
-    outbox: Arc<Outbox>,
-    is_reserved: bool,
-    pause: Option<ReadPause>,
-}
-
-impl PendingResponse {
-    #[inline]
-    pub fn of(outbox: &Arc<Outbox>) -> PendingResponse {
-        outbox.pending_count.fetch_add(1, Ordering::Relaxed);
-        PendingResponse { outbox: Arc::clone(outbox), is_reserved: false, pause: None }
-    }
-
-    /// Reserves the next place in the queue: later messages wait for this response. Places must be filled or
-    /// released in the order in which they were reserved.
-    pub fn reserve_place(&mut self) {
-        let Queue { reserved, frames, frames_count, .. } = &mut *self.outbox.lock();
-        reserved.push_back((frames.len(), *frames_count));
-        self.is_reserved = true;
-    }
-
-    /// Lets later messages pass, because the response takes long.
-    pub fn release_place(&mut self) {
-        if std::mem::take(&mut self.is_reserved) {
-            let mut queue = self.outbox.lock();
-            queue.reserved.pop_front();
-            wake(queue);
-        }
-    }
-
-    /// Whether its connection has ended.
-    pub fn is_abandoned(&self) -> bool {
-        self.outbox.is_closed()
-    }
-
-    /// Sets whether the connection's later requests wait for this response.
-    pub fn pause_reading(&mut self, is_paused: bool) {
-        self.pause = is_paused.then(|| ReadPause::of(&self.outbox));
-    }
-
-    /// Reports whether the request was invalid, if the connection waits for it.
-    pub fn report_fault(&self, fault: Option<Fault>) {
-        if self.pause.is_some() {
-            self.outbox.lock().query_fault = fault;
-        }
-    }
-
-    /// Queues a text message of these parts. The request's timing in `measured` ends when it is written.
-    pub fn respond(self, parts: &[&[u8]], measured: Option<RequestTiming>) {
-        self.respond_framed(measured, |out| push_text(out, parts));
-    }
-
-    /// Like [`PendingResponse::respond`], for a response that `write` appends as [`Outbox::push_framed`] describes.
-    pub fn respond_framed(
-        mut self,
-        measured: Option<RequestTiming>,
-        write: impl FnOnce(&mut Vec<u8>),
-    ) {
-        match std::mem::take(&mut self.is_reserved) {
-            true => self.outbox.add(true, |queue| queue.fill_reserved(write)),
-            false => self.outbox.push_framed(true, measured, write),
-        }
-    }
-}
-
-impl Drop for PendingResponse {
-    fn drop(&mut self) {
-        self.release_place();
-        self.outbox.pending_count.fetch_sub(1, Ordering::Relaxed);
-    }
 }

@@ -20,6 +20,10 @@ use websocket::{Codec, Message};
 /// How long a closing client may take to read its last messages, and then to send its close frame.
 pub const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// A connection whose reading is paused checks this often whether its client has left. A client that closes right after
+/// a short query still gets the response.
+const CLOSE_CHECK_INTERVAL: Duration = Duration::from_millis(50);
+
 /// The reason why a connection ends; `None` if the client left or does not read.
 pub type EndReason = Option<Close>;
 
@@ -48,6 +52,7 @@ pub async fn run_connection<S: AsyncRead + AsyncWrite + Unpin>(
     fairness.set_outbox(outbox);
     fairness.interceptor().into_iter().for_each(|it| it.opened(outbox));
     let ended = run_loop(socket, outbox, options, fairness, read).await;
+    outbox.abandon();
     outbox.set_writer(Writer::Blocked);
     fairness.interceptor().into_iter().for_each(|it| it.closed(ended.is_some()));
     ended
@@ -64,6 +69,7 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
     // One timer serves the connection's lifetime, to avoid setting and dropping one in each iteration.
     let mut timer = pin!(sleep_until(liveness.next()));
     let mut progress = ReadProgress::All;
+    let mut next_close_check = None;
     loop {
         let mut has_input = false;
         match progress {
@@ -71,7 +77,11 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
             ReadProgress::All => tokio::select! {
                 biased;
                 filled = socket.fill() => match filled {
-                    Ok(true) => (progress, has_input) = (ReadProgress::Some, true),
+                    Ok(true) => {
+                        progress = ReadProgress::Some;
+                        has_input = true;
+                        next_close_check = None;
+                    }
                     _ => return None,
                 },
                 () = outbox.ready() => {}
@@ -79,9 +89,19 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
             },
             ReadProgress::Some => {}
             ReadProgress::Paused => {
+                let due =
+                    *next_close_check.get_or_insert_with(|| Instant::now() + CLOSE_CHECK_INTERVAL);
                 tokio::select! {
                     () = outbox.ready() => {}
                     () = &mut timer => {}
+                    () = sleep_until(due) => {
+                        next_close_check = None;
+                        // A connection whose time slice is over reads nothing.
+                        fairness.begin();
+                        if socket.is_closed_by_client() || fairness.is_closed_by_peer() {
+                            outbox.abandon();
+                        }
+                    }
                 }
                 progress = ReadProgress::Some;
             }

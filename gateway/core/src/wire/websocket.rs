@@ -9,6 +9,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
+use futures_util::FutureExt;
 use hyper::upgrade::{OnUpgrade, Upgraded};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -17,6 +18,8 @@ use websocket::Codec;
 use crate::error::ApiError;
 use crate::wire::http::error_response;
 
+/// A connection that is paused receives about this much, to find a close frame.
+const READ_AHEAD_BYTES_MAX: usize = 32 * 1024;
 /// The only version of the protocol.
 const VERSION: &str = "13";
 const NO_UPGRADE: &str = "This path requires a WebSocket upgrade.";
@@ -117,6 +120,18 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Socket<S> {
     /// Reads the available input. Returns `false` if the client has disconnected. Cancel safe.
     pub async fn fill(&mut self) -> io::Result<bool> {
         std::future::poll_fn(|context| self.poll_fill(context)).await
+    }
+
+    /// Reads what has arrived without handling it, and returns whether the client has closed the connection.
+    pub fn is_closed_by_client(&mut self) -> bool {
+        while self.codec.unread() < READ_AHEAD_BYTES_MAX {
+            match self.fill().now_or_never() {
+                Some(Ok(true)) => {}
+                Some(Ok(false) | Err(_)) => return true,
+                None => break,
+            }
+        }
+        self.codec.has_unread_close()
     }
 
     fn poll_fill(&mut self, context: &mut Context<'_>) -> Poll<io::Result<bool>> {

@@ -83,6 +83,23 @@ fn messages_wait_behind_a_reserved_place() {
 }
 
 #[test]
+fn each_response_gets_its_own_place_in_whatever_order_they_are_built() {
+    let outbox = Arc::new(Outbox::new(OutboxLimits { messages_max: 10, bytes_max: 1_000 }));
+    let [first, second, mut released, last] = [&b"b"[..], b"", b"d", b"f"].map(|next| {
+        let mut response = PendingResponse::of(&outbox);
+        response.reserve_place();
+        outbox.push_framed(true, None, |out| out.extend(next));
+        response
+    });
+    last.respond_framed(None, |out| out.extend(b"e"));
+    released.release_place();
+    second.respond_framed(None, |out| out.extend(b"cc"));
+    assert_eq!(take_all(&outbox), b"");
+    first.respond_framed(None, |out| out.extend(b"a"));
+    assert_eq!(take_all(&outbox), b"abccdef");
+}
+
+#[test]
 fn a_message_that_was_begun_is_written_to_its_end() {
     let (outbox, long) = (outbox(), Arc::from("x".repeat(2 * PIECE_BYTES)));
     outbox.push_shared(&long);
