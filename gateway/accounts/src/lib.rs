@@ -132,6 +132,11 @@ impl Account {
         self.open_orders(true)
     }
 
+    /// The length of [`Account::all_open`].
+    pub fn all_open_count(&self) -> usize {
+        self.activity.values().map(Activity::open_count).sum()
+    }
+
     /// Returns the instruments on which it has open orders, conditional ones included.
     pub fn instruments_with_orders(&self) -> impl Iterator<Item = InstrumentId> {
         let plain = self.activity.iter().filter(|(_, activity)| activity.open_count() > 0);

@@ -20,6 +20,7 @@ pub mod options;
 pub mod price_source;
 pub mod request_log;
 pub mod secret_filter;
+pub mod sizes;
 pub mod state;
 mod stop;
 #[cfg(any(test, feature = "testing"))]

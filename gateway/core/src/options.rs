@@ -7,6 +7,8 @@ use std::time::Duration;
 use marketdata::History;
 pub use status::WaitStrategy;
 
+use crate::sizes::Sizes;
+
 /// The limits of one connection's send queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OutboxLimits {
@@ -99,6 +101,7 @@ pub struct Options {
     pub batches_market_data: bool,
     /// The gateway always behaves as it does under load.
     pub assumes_load: bool,
+    pub has_tiny_sizes: bool,
     pub ping_interval: Duration,
     pub pong_timeout: Duration,
     pub connection_age_max: Duration,
@@ -169,6 +172,13 @@ pub enum Time {
     },
 }
 
+impl Options {
+    #[inline]
+    pub const fn sizes(&self) -> &'static Sizes {
+        if self.has_tiny_sizes { &Sizes::TINY } else { &Sizes::USUAL }
+    }
+}
+
 impl Default for Options {
     fn default() -> Options {
         Options {
@@ -194,6 +204,7 @@ impl Default for Options {
             engine_core: None,
             batches_market_data: true,
             assumes_load: false,
+            has_tiny_sizes: false,
             ping_interval: Duration::from_secs(20),
             pong_timeout: Duration::from_secs(60),
             connection_age_max: Duration::from_secs(24 * 3600),

@@ -89,7 +89,9 @@ impl Gateway {
         }
         // The view thread builds some responses after their commands have ended, so it is checked last.
         let Ok(views) = self.current_views() else { return false };
-        self.view_queue.job_count() > 0 || views.apis.each().any(|api| api.has_pending_responses())
+        self.view_queue.job_count() > 0
+            || self.shared.long_queries.unfinished_count() > 0
+            || views.apis.each().any(|api| api.has_pending_responses())
     }
 
     /// Closes every connection, with a notice if it has had none. Requests that are still pending get "outcome unknown".

@@ -178,6 +178,9 @@ async fn serve(
         let may_respond =
             || gateway.host.node.state().is_running && gateway.has_pending_responses();
         wait_while(RESPONSES_TIMEOUT, may_respond).await;
+        let queries = &gateway.shared.long_queries;
+        queries.time_out();
+        wait_while(CLOSE_TIMEOUT, || queries.unfinished_count() > 0).await;
         gateway.shut_down();
         wait_while(CLOSE_TIMEOUT, || !drain_watch.is_drained()).await;
     };

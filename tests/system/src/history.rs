@@ -268,7 +268,8 @@ fn respond(
     match recall(&core.views, &call) {
         Ok(HistoryResponse::AwaitsCandles) => panic!("nothing is mirrored"),
         Ok(HistoryResponse::Complete(text)) => (text, false),
-        Ok(HistoryResponse::Sliced(mut work)) => {
+        Ok(HistoryResponse::List(_)) => panic!("{method} is no long list"),
+        Ok(HistoryResponse::Candles(mut work)) => {
             (work(&core.views, std::time::Duration::MAX).unwrap(), false)
         }
         Ok(HistoryResponse::Older(older)) => {

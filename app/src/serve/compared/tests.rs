@@ -11,7 +11,7 @@ const DERIVED_SETTINGS: [(&str, &str); 3] =
 /// Addresses, paths, secrets, and what depends on the machine. `synthetic` needs a recorded market, which has no standby.
 const LOCAL_SETTINGS: &[(&str, &str)] = &[
     ("server", "listen extra_ports origins demo_remote request_log event_hold_us assume_load"),
-    ("server", "batch_market_data"),
+    ("server", "batch_market_data tiny_sizes"),
     ("server", "sockets_max pending_max outbox_messages_max outbox_bytes_max stop_notice_ms"),
     ("tls", "certificate key names trust_folder"),
     ("data", "directory runtime_directory private"),

@@ -6,6 +6,7 @@ use std::time::Instant;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::{ClientId, RateLimitUsage};
+use gateway_core::state::lists::List;
 use gateway_core::state::{OrderCore, SharedState, Views};
 use methods::Method;
 use protocol::{AccountId, ApiKey, Envelope, Stamp};
@@ -13,7 +14,6 @@ use protocol::{AccountId, ApiKey, Envelope, Stamp};
 use crate::history_query::HistoryResponse;
 use crate::params::Params;
 use crate::reply::Reply;
-use crate::rows::Rows;
 use binance_streams::ListenKeyAction;
 
 /// The sender of a request: an API key and its account.
@@ -105,7 +105,7 @@ pub enum Handler {
     /// Responds from the views, and reads older rows from the history store.
     History(HistoryQuery),
     /// Responds from the views, for so many symbols that the response is written in pieces.
-    Rows(fn(&Views, &Call<'_>) -> Result<Rows, ApiError>),
+    Rows(fn(&Views, &Call<'_>) -> Result<List, ApiError>),
     /// Responds on a blocking thread, because the work would delay other requests.
     Blocking(fn(&Views, &Call<'_>) -> Result<Blocking, ApiError>),
     /// Copies from the order-by-order books, and encodes the copy on a blocking thread.

@@ -2,11 +2,11 @@
 //! block, which reads the older rows and puts them in front.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use accounts::Page;
 use gateway_core::error::ApiError;
 use gateway_core::state::link::HistoryPoint;
+use gateway_core::state::lists::{List, Sliced};
 use gateway_core::state::{HistoryStore, Views};
 use protocol::Stamp;
 
@@ -14,16 +14,15 @@ use protocol::Stamp;
 pub enum HistoryResponse {
     /// The views have the full result.
     Complete(String),
-    /// The result may take long. The views go on meanwhile.
-    Sliced(Sliced),
+    /// The result has many items.
+    List(List),
+    /// The result has candles, which take long if they are generated.
+    Candles(Sliced),
     /// The result needs older rows.
     Older(Older),
     /// The result needs candles that a mirror is still downloading.
     AwaitsCandles,
 }
-
-/// Works for about the given time. Returns the response once it is complete.
-pub type Sliced = Box<dyn FnMut(&Views, Duration) -> Option<String> + Send>;
 
 /// Builds the response from the history store and the rows that it has captured from the views.
 pub type Older = Box<dyn FnOnce(&mut dyn HistoryStore) -> Result<String, ApiError> + Send>;

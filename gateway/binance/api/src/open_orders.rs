@@ -1,45 +1,54 @@
 //! The response with an account's open orders, of which there may be hundreds of thousands.
 
-use std::time::Instant;
-
-use accounts::Order;
-use gateway_core::json::{Json, TimeUnit};
+use accounts::{Activity, Order};
+use gateway_core::json::Json;
 use gateway_core::state::Views;
-use protocol::OrderId;
+use gateway_core::state::lists::{List, write_in_slices};
+use protocol::{AccountId, InstrumentId, OrderId};
 
+use crate::endpoint::Call;
 use crate::history_query::HistoryResponse;
 
-/// So many take about a millisecond. For more, it pays to freeze the table of orders.
-const AT_ONCE_MAX: usize = 1_000;
-
-/// Lists these orders as they are now, however long that takes.
+/// Lists the open orders on these instruments as they are now, however long that takes.
 pub fn response(
     views: &Views,
-    unit: TimeUnit,
-    ids: Vec<OrderId>,
+    call: &Call<'_>,
+    account: AccountId,
+    instruments: Vec<InstrumentId>,
     write: fn(&mut Json, &Views, &Order),
 ) -> HistoryResponse {
-    if ids.len() <= AT_ONCE_MAX {
+    let unit = call.unit;
+    let length = activities(views, account, &instruments).map(Activity::open_count).sum();
+    // Freezing the table of all accounts' orders would cost more than a short list does.
+    if length <= call.shared.options.sizes().short_list_max {
+        let ids = ids(views, account, &instruments);
         let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
         let text = Json::objects(unit, orders, |json, order| write(json, views, order));
         return HistoryResponse::Complete(text);
     }
-    let orders = views.accounts.frozen_orders();
-    let all = ids.len();
-    let mut rest = ids.into_iter();
-    let mut json = Json::resume("[".to_owned(), unit);
-    HistoryResponse::Sliced(Box::new(move |views, time_slice| {
-        let began = Instant::now();
-        while let Some(id) = rest.next() {
-            if let Some(order) = orders.get(id) {
-                json.object(|json| write(json, views, order));
-            }
-            if began.elapsed() >= time_slice {
-                // Reserve the estimated size, because a long text would be copied each time it grew.
-                json.reserve(json.length() / (all - rest.len()) * rest.len() * 9 / 8);
-                return None;
-            }
-        }
-        Some(std::mem::take(&mut json).close("]"))
-    }))
+    let copy = move |views: &Views| {
+        let orders = views.accounts.frozen_orders();
+        let ids = ids(views, account, &instruments);
+        let json = Json::resume("[".to_owned(), unit);
+        write_in_slices(json, ids, "]".to_owned(), move |json, views, id| {
+            write(json, views, orders.get(id).expect("an open order is never evicted"));
+        })
+    };
+    HistoryResponse::List(List { length, copy: Box::new(copy) })
+}
+
+fn activities<'a>(
+    views: &'a Views,
+    account: AccountId,
+    instruments: &'a [InstrumentId],
+) -> impl Iterator<Item = &'a Activity> {
+    let account = views.accounts.account(account);
+    instruments.iter().filter_map(move |instrument| account?.on(*instrument))
+}
+
+/// Ascending.
+fn ids(views: &Views, account: AccountId, instruments: &[InstrumentId]) -> Vec<OrderId> {
+    let mut ids = Vec::from_iter(activities(views, account, instruments).flat_map(Activity::open));
+    ids.sort_unstable();
+    ids
 }

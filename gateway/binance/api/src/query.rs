@@ -1,21 +1,29 @@
 //! Queries: an order thread checks the request, and the view thread responds.
 //!
 //! The views answer at the position that the order thread had reached, and the response takes that place among the
-//! connection's messages. So a client cannot tell that two threads serve it.
+//! connection's messages. So a client cannot tell that two threads serve it. A query that has to wait gives up its
+//! place, and later begins again at a new position.
 
-use std::sync::Arc;
+mod long;
+
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::{Time, WaitStrategy};
 use gateway_core::state::history_storage::read_checked;
 use gateway_core::state::limits::RateLimitUsage;
-use gateway_core::state::{OrderCore, OrderState, SharedState, Staleness, ViewCore, Views};
-use gateway_core::wire::fairness::TIME_SLICE;
+use gateway_core::state::lists::{List, Sliced};
+use gateway_core::state::long_queries::{QueryPermit, Requester, UnfinishedQuery};
+use gateway_core::state::{
+    Failure, OrderCore, OrderState, SharedState, Staleness, ViewCore, Views,
+};
 use methods::{Kind, Method};
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
+use tokio::runtime::Handle;
 
 use gateway_core::state::limits::LimitScope;
 
@@ -23,17 +31,10 @@ use crate::api::Api;
 use crate::console;
 use crate::credentials::{Credentials, session_key};
 use crate::endpoint::{Blocking, Call, Caller, Endpoint, Handler};
-use crate::history_query::{HistoryResponse, Older, Sliced};
+use crate::history_query::{HistoryResponse, Older};
 use crate::params::Params;
 use crate::reply::{ApiResponse, Reply};
 use binance_streams::{ListenKeyAction, ListenKeyRequest};
-
-/// The most queries that wait for the view thread. Further ones get -1008.
-const QUERIES_MAX: usize = 65_536;
-
-/// How long a query waits for a mirror's candles, and how many may wait. Common clients give up after ten seconds.
-const CANDLES_TIMEOUT: Duration = Duration::from_secs(8);
-const CANDLE_QUERIES_MAX: usize = 1_024;
 
 /// For this long after an order, its thread runs no query for market data inline.
 const TRADING_FOR: Duration = Duration::from_secs(1);
@@ -52,10 +53,23 @@ struct Query {
     scope: LimitScope,
     /// The copy of the views that a `lag` fault rule has selected.
     stale: Option<u64>,
-    /// When it began to wait for a mirror's candles.
+    /// When it began to wait for a mirror's candles, or for the order-by-order books.
     waits_since: Option<Instant>,
+    order_thread: OrderThread,
+    requester: Requester,
+    /// Set while it runs as a long query.
+    permit: Option<QueryPermit>,
     reply: Reply,
     used: RateLimitUsage,
+    _unfinished: UnfinishedQuery,
+}
+
+/// The thread of a query's connection.
+struct OrderThread {
+    /// The gateway owns the queries that wait.
+    gateway: Weak<Gateway>,
+    index: usize,
+    runtime: Handle,
 }
 
 /// What a handler has made of a query.
@@ -63,7 +77,8 @@ enum Outcome {
     Complete(String),
     Older(Older),
     AwaitsCandles,
-    Sliced(Sliced),
+    List(List),
+    Candles(Sliced),
     Blocking(Blocking),
 }
 
@@ -73,10 +88,11 @@ pub(crate) fn submit(
     api: &Api,
     endpoint: &'static Endpoint,
     call: &Call<'_>,
+    requester: Requester,
     used: RateLimitUsage,
     reply: impl FnOnce() -> Reply,
 ) -> Result<(), ApiError> {
-    prepare(core)?;
+    let unfinished = prepare(core)?;
     let (Call { unit, now, caller, is_socket, .. }, host) = (*call, &call.shared.host);
     let (params, stale) = (call.params.to_owned(), core.request_faults.stale);
     // Account data must include what other nodes have acknowledged. Market data may be slightly stale.
@@ -105,31 +121,35 @@ pub(crate) fn submit(
         scope: api.table.scope,
         stale,
         waits_since: None,
+        order_thread: OrderThread {
+            gateway: Arc::downgrade(&api.gateway),
+            index: core.index,
+            runtime: Handle::current(),
+        },
+        requester,
+        permit: None,
         reply: reply(),
         used,
+        _unfinished: unfinished,
     };
-    let Some((cluster, caller)) = host.cluster.as_ref().zip(caller).filter(|_| is_account_data)
-    else {
-        query.reply.on_socket().into_iter().for_each(|it| it.pause_reading(true));
-        match query.may_run_inline(core, api).then(|| api.gateway.idle_views(core)).flatten() {
-            Some(mut views) => query.respond(&mut views),
-            None => query.enqueue(core),
-        }
+    if let Some(cluster) = host.cluster.as_ref().filter(|_| is_account_data) {
+        let enqueue = move |core: Result<&mut OrderCore, Failure>| match core {
+            Ok(core) => query.enqueue_if_permitted(core),
+            Err(failure) => query.finish(Err(failure.into())),
+        };
+        core.read_later(cluster.request_read_index(), Box::new(enqueue));
         return Ok(());
-    };
-    core.read_later(
-        cluster.request_read_index(),
-        Box::new(move |core| {
-            // Another node may have deleted the key before this request arrived.
-            match core
-                .map_err(ApiError::from)
-                .and_then(|it| session_key(&it.state, caller).map(|_| &*it))
-            {
-                Ok(core) => query.enqueue(core),
-                Err(error) => query.reply.send(ApiResponse { result: Err(error), used }),
-            }
-        }),
-    );
+    }
+    if let Some(socket) = query.reply.on_socket() {
+        socket.pause_reading(true);
+    }
+    match query.may_run_inline(core, api).then(|| api.gateway.idle_views(core)).flatten() {
+        Some(mut views) => {
+            query.reserve_place();
+            query.respond(&mut views);
+        }
+        None => query.enqueue(core),
+    }
     Ok(())
 }
 
@@ -157,12 +177,11 @@ fn shows_markets(method: Method) -> bool {
 }
 
 /// Applies all events that were published before the request arrived, so that the response includes them.
-fn prepare(core: &mut OrderCore) -> Result<(), ApiError> {
+fn prepare(core: &mut OrderCore) -> Result<UnfinishedQuery, ApiError> {
     if core.state.shared.is_draining() || core.catch_up().is_err() {
         return Err(ApiError::shutting_down());
     }
-    let has_room = core.state.view_queue.job_count() < QUERIES_MAX;
-    has_room.then_some(()).ok_or_else(ApiError::busy)
+    core.state.shared.long_queries.begin()
 }
 
 impl Query {
@@ -179,17 +198,30 @@ impl Query {
             && !api.gateway.scheduler.is_under_load()
     }
 
+    /// Its key may have been deleted while it waited, or by another node before it arrived.
+    fn enqueue_if_permitted(self, core: &OrderCore) {
+        match self.caller.map(|caller| session_key(&core.state, caller)) {
+            Some(Err(error)) => self.finish(Err(error)),
+            _ => self.enqueue(core),
+        }
+    }
+
     fn enqueue(mut self, core: &OrderCore) {
-        self.reply.on_socket().into_iter().for_each(|it| it.reserve_place());
+        self.reserve_place();
         core.query(Box::new(|core| match self.endpoint.handler {
-            Handler::Snapshot(_) => {
-                if core.views.order_books.is_none() {
-                    let_others_pass(&mut self.reply);
-                }
-                core.with_order_books(Box::new(|core| self.respond(core)));
-            }
+            Handler::Snapshot(_) => self.respond_with_order_books(core),
             _ => self.respond(core),
         }));
+    }
+
+    fn reserve_place(&mut self) {
+        if let Some(socket) = self.reply.on_socket() {
+            socket.reserve_place();
+        }
+    }
+
+    fn finish(self, result: Result<String, ApiError>) {
+        self.reply.send_with_permit(ApiResponse { result, used: self.used }, self.permit);
     }
 
     /// Candles and tickers reach up to the time of the query. A node that lags does not know that nothing has traded
@@ -209,46 +241,26 @@ impl Query {
         self.note_read_prices(core);
         let outcome =
             self.run_on_stale_views(core).unwrap_or_else(|| self.run(&core.shared, &core.views));
-        if matches!(outcome, Ok(Outcome::AwaitsCandles)) && self.may_wait(core) {
-            return self.wait_for_candles(core);
+        match outcome {
+            Ok(Outcome::Complete(body)) => self.finish(Ok(body)),
+            Ok(Outcome::List(list)) => self.write_list(core, list),
+            Ok(Outcome::Candles(work)) => self.generate_candles(core, work, 0),
+            Ok(Outcome::Blocking(build)) => self.build_on_other_thread(build),
+            Ok(Outcome::Older(older)) => self.read_history(core, older),
+            Ok(Outcome::AwaitsCandles) => self.wait_for_candles(core),
+            Err(error) => self.reject(core, error),
         }
-        let Query { endpoint, params, now, caller, mut reply, used, .. } = self;
-        match (outcome, &core.shared.history) {
-            (Ok(Outcome::Complete(body)), _) => reply.send(ApiResponse { result: Ok(body), used }),
-            (Ok(Outcome::Sliced(work)), _) => run_slice(core, work, reply, used, caller.is_some()),
-            (Ok(Outcome::Blocking(build)), _) => {
-                let_others_pass(&mut reply);
-                tokio::task::spawn_blocking(move || {
-                    reply.send(ApiResponse { result: read_checked(build).flatten(), used })
-                });
-            }
-            (Ok(Outcome::Older(older)), Some(history)) => {
-                let_others_pass(&mut reply);
-                history.read(Box::new(move |store| {
-                    reply.send(ApiResponse {
-                        result: store.map_err(ApiError::from).and_then(older),
-                        used,
-                    });
-                }));
-            }
-            (Ok(Outcome::Older(_)), None) => {
-                reply.send(ApiResponse { result: Err(ApiError::busy()), used })
-            }
-            (Ok(Outcome::AwaitsCandles), _) => {
-                reply.send(ApiResponse { result: Err(ApiError::missing_candles()), used })
-            }
-            (Err(error), _) => {
-                if let Some(caller) =
-                    caller.filter(|_| !matches!(endpoint.handler, Handler::Query(_)))
-                {
-                    let rejection =
-                        console::rejection(now, caller.account, endpoint.name(), &params, &error);
-                    core.shared.console.rejections.lock().record(rejection);
-                    core.shared.console.publish(&core.views.accounts);
-                }
-                reply.send(ApiResponse { result: Err(error), used });
-            }
+    }
+
+    fn reject(self, core: &ViewCore, error: ApiError) {
+        let Query { endpoint, ref params, now, caller, .. } = self;
+        if let Some(caller) = caller.filter(|_| !matches!(endpoint.handler, Handler::Query(_))) {
+            let rejection =
+                console::rejection(now, caller.account, endpoint.name(), params, &error);
+            core.shared.console.rejections.lock().record(rejection);
+            core.shared.console.publish(&core.views.accounts);
         }
+        self.finish(Err(error));
     }
 
     fn note_read_prices(&self, core: &mut ViewCore) {
@@ -282,21 +294,6 @@ impl Query {
         }
     }
 
-    fn may_wait(&self, core: &ViewCore) -> bool {
-        self.waits_since.is_none_or(|since| since.elapsed() < CANDLES_TIMEOUT)
-            && core.awaiting_candles.len() < CANDLE_QUERIES_MAX
-            && !core.shared.is_draining()
-    }
-
-    fn wait_for_candles(mut self, core: &mut ViewCore) {
-        self.waits_since.get_or_insert_with(Instant::now);
-        let_others_pass(&mut self.reply);
-        core.awaiting_candles.push(Box::new(move |core| {
-            self.now = core.now();
-            self.respond(core);
-        }));
-    }
-
     fn run(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
         read_checked(|| self.run_handler(shared, views))?
     }
@@ -308,14 +305,12 @@ impl Query {
             Handler::Query(query) => Outcome::Complete(query(views, call)?),
             Handler::History(query) => match query(views, call)? {
                 HistoryResponse::Complete(body) => Outcome::Complete(body),
-                HistoryResponse::Sliced(work) => Outcome::Sliced(work),
+                HistoryResponse::List(list) => Outcome::List(list),
+                HistoryResponse::Candles(work) => Outcome::Candles(work),
                 HistoryResponse::Older(older) => Outcome::Older(older),
                 HistoryResponse::AwaitsCandles => Outcome::AwaitsCandles,
             },
-            Handler::Rows(query) => {
-                let mut rows = query(views, call)?;
-                Outcome::Sliced(Box::new(move |views, time| rows.write(&views.market, time)))
-            }
+            Handler::Rows(query) => Outcome::List(query(views, call)?),
             Handler::Blocking(query) | Handler::Snapshot(query) => {
                 Outcome::Blocking(query(views, call)?)
             }
@@ -332,9 +327,11 @@ impl Query {
         stale.swap(copy, &mut core.views);
         let outcome = match self.run(&core.shared, &core.views) {
             Ok(Outcome::Older(_)) => None,
-            Ok(Outcome::Sliced(mut work)) => {
-                work(&core.views, Duration::MAX).map(|body| Ok(Outcome::Complete(body)))
+            Ok(Outcome::List(list)) => {
+                let work = read_checked(|| (list.copy)(&core.views));
+                Some(work.and_then(|work| complete_at_once(work, &core.views)))
             }
+            Ok(Outcome::Candles(work)) => Some(complete_at_once(work, &core.views)),
             outcome => Some(outcome),
         };
         stale.swap(copy, &mut core.views);
@@ -342,33 +339,8 @@ impl Query {
     }
 }
 
-/// The response takes long, so the connection goes on without it.
-fn let_others_pass(reply: &mut Reply) {
-    if let Some(socket) = reply.on_socket() {
-        socket.release_place();
-        socket.pause_reading(false);
-    }
-}
-
-/// Works for one time slice, and continues after the events and queries that have come meanwhile. Account data
-/// keeps its place in the send queue, so that no later execution report overtakes it.
-fn run_slice(
-    core: &mut ViewCore,
-    mut work: Sliced,
-    mut reply: Reply,
-    used: RateLimitUsage,
-    keeps_place: bool,
-) {
-    if let Some(result) = read_checked(|| work(&core.views, TIME_SLICE)).transpose() {
-        return reply.send(ApiResponse { result, used });
-    }
-    if reply.is_abandoned() {
-        return;
-    }
-    if !keeps_place && let Some(socket) = reply.on_socket() {
-        socket.release_place();
-    }
-    core.continue_later(Box::new(move |core| run_slice(core, work, reply, used, keeps_place)));
+fn complete_at_once(mut work: Sliced, views: &Views) -> Result<Outcome, ApiError> {
+    read_checked(|| work(views, Duration::MAX))?.map(Outcome::Complete).ok_or_else(ApiError::busy)
 }
 
 /// Passes a request about a listen key to the view thread, which publishes to the key's subscribers. `reply` is
@@ -380,7 +352,7 @@ pub(crate) fn submit_listen_key(
     used: RateLimitUsage,
     reply: impl FnOnce() -> Reply,
 ) -> Result<(), ApiError> {
-    prepare(core)?;
+    let unfinished = prepare(core)?;
     let request = listen_key_request(&core.state, action, credentials, params)?;
     let streams = Arc::clone(&api.streams.users);
     let mut reply = reply();
@@ -391,6 +363,7 @@ pub(crate) fn submit_listen_key(
     core.query(Box::new(move |core| {
         let result = streams.lock().handle_listen_key(core, &request);
         reply.send(ApiResponse { result, used });
+        drop(unfinished);
     }));
     Ok(())
 }

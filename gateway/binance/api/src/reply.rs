@@ -4,7 +4,9 @@ use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::RequestTiming;
 use gateway_core::request_log::LoggedRequest;
+use gateway_core::sizes::Sizes;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
+use gateway_core::state::long_queries::QueryPermit;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::PendingResponse;
 use tokio::runtime::Handle;
@@ -40,6 +42,8 @@ pub enum Reply {
 #[derive(Debug)]
 pub enum RestResponse {
     Json(ApiResponse),
+    /// The result of a long query. It keeps the permit during a translation to SBE, which takes as much memory.
+    Long(ApiResponse, QueryPermit),
     /// A result that is encoded in SBE already.
     Sbe(Vec<u8>, RateLimitUsage),
 }
@@ -51,21 +55,28 @@ pub struct SbeReply {
     pub(crate) id: RequestId,
     pub(crate) with_limits: bool,
     pub(crate) sbe: Sbe,
+    pub(crate) sizes: &'static Sizes,
     pub(crate) logged: Option<Box<LoggedRequest>>,
 }
 
 impl SbeReply {
     /// Translates the response and queues it; a long one on a thread that may block.
-    pub(crate) fn send(mut self, response: ApiResponse, measured: Option<RequestTiming>) {
+    pub(crate) fn send(
+        mut self,
+        response: ApiResponse,
+        measured: Option<RequestTiming>,
+        permit: Option<QueryPermit>,
+    ) {
         log(self.logged.take(), response.result.as_deref());
-        let runtime = Sbe::is_slow(&response).then(Handle::try_current);
+        let runtime = Sbe::is_slow(&response, self.sizes).then(Handle::try_current);
         if runtime.is_some() {
-            // Later requests wait, so that the responses keep their order.
+            self.outbox.reserve_place();
+            // Otherwise one client could start any number of threads.
             self.outbox.pause_reading(true);
-            self.outbox.release_place();
         }
         let send = move || {
             let message = self.sbe.socket_response(&self.id, &response, self.with_limits);
+            drop(permit);
             self.outbox.respond_framed(measured, |out| push_binary(out, &[&message]));
         };
         match runtime {
@@ -81,7 +92,7 @@ impl SbeReply {
         used: &RateLimitUsage,
         measured: Option<RequestTiming>,
     ) {
-        let SbeReply { outbox, id, with_limits, sbe, logged } = self;
+        let SbeReply { outbox, id, with_limits, sbe, logged, .. } = self;
         log(logged, Ok(SBE_RESULT));
         outbox.respond_framed(measured, |out| {
             sbe.push_frame(out, |writer| {
@@ -126,11 +137,25 @@ impl Reply {
         }
     }
 
-    pub fn send(mut self, response: ApiResponse) {
+    pub fn send(self, response: ApiResponse) {
+        self.send_with_permit(response, None);
+    }
+
+    /// Like `send`. The permit of a long query is free again before its client can send the next one.
+    pub(crate) fn send_with_permit(mut self, response: ApiResponse, permit: Option<QueryPermit>) {
         if let Some(socket) = self.on_socket() {
             socket.report_fault(response.result.as_ref().err().and_then(Fault::of));
         }
-        self.send_measured(response, None);
+        match (self, permit) {
+            (Reply::Rest { sender, .. }, Some(permit)) => {
+                drop(sender.send((RestResponse::Long(response, permit), None)));
+            }
+            (Reply::SbeSocket(reply), permit) => reply.send(response, None, permit),
+            (reply, permit) => {
+                drop(permit);
+                reply.send_measured(response, None);
+            }
+        }
     }
 
     /// Like `send_measured`, for a result that is in a reused buffer.
@@ -166,7 +191,7 @@ impl Reply {
             Reply::Rest { sender, .. } => {
                 drop(sender.send((RestResponse::Json(response), measured)))
             }
-            Reply::SbeSocket(reply) => reply.send(response, measured),
+            Reply::SbeSocket(reply) => reply.send(response, measured, None),
             Reply::Socket { outbox, id, with_limits, logged } => {
                 log(logged, response.result.as_deref());
                 outbox.respond(&[socket_response(&id, &response, with_limits).bytes()], measured);

@@ -9,8 +9,9 @@ use std::time::Instant;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::request_log::signature_advice;
-use gateway_core::state::OrderCore;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::long_queries::Requester;
+use gateway_core::state::{OrderCore, OrderState};
 use methods::Method;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
@@ -161,9 +162,20 @@ impl Request<'_> {
             | Handler::History(_)
             | Handler::Rows(_)
             | Handler::Blocking(_)
-            | Handler::Snapshot(_) => query::submit(core, api, self.endpoint, &call, *used, reply)
-                .map(|()| Dispatch::AwaitsQuery),
+            | Handler::Snapshot(_) => {
+                let requester = self.requester(&core.state);
+                query::submit(core, api, self.endpoint, &call, requester, *used, reply)
+                    .map(|()| Dispatch::AwaitsQuery)
+            }
         }
+    }
+
+    /// The account of the key that the request or its session names, or else its address.
+    fn requester(&self, state: &OrderState) -> Requester {
+        let named = self.credentials.key.and_then(|key| ApiKey::new(key).ok());
+        let named = named.and_then(|key| state.accounts.keys.get(&key)).map(|key| key.account);
+        let account = named.or(self.credentials.session.map(|caller| caller.account));
+        account.map_or(Requester::Address(self.peer.address), Requester::Account)
     }
 
     /// Checks that the request has a well-formed key, or that its session has a key.

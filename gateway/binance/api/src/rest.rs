@@ -13,6 +13,7 @@ use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::request_log::{Received, Via};
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::long_queries::QueryPermit;
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::http::{empty, read_full_body, with_cors};
@@ -210,13 +211,22 @@ impl RestRequest<'_> {
             },
         };
         let result = match &response {
-            RestResponse::Json(response) => response.result.as_deref(),
+            RestResponse::Json(response) | RestResponse::Long(response, _) => {
+                response.result.as_deref()
+            }
             RestResponse::Sbe(..) => Ok(SBE_RESULT),
         };
         self.log(gateway, Some(endpoint.method), params, result);
         let mut response = match (response, sbe) {
-            (RestResponse::Json(response), None) => to_http(response),
-            (RestResponse::Json(response), Some(sbe)) => translate(sbe, response).await,
+            (RestResponse::Json(response) | RestResponse::Long(response, _), None) => {
+                to_http(response)
+            }
+            (RestResponse::Json(response), Some(sbe)) => {
+                translate(gateway, sbe, response, None).await
+            }
+            (RestResponse::Long(response, permit), Some(sbe)) => {
+                translate(gateway, sbe, response, Some(permit)).await
+            }
             (RestResponse::Sbe(body, used), sbe) => {
                 sbe.unwrap_or(Sbe::CURRENT).http_result(body, used)
             }
@@ -373,11 +383,20 @@ fn encode(response: ApiResponse, sbe: Option<Sbe>) -> Response {
 }
 
 /// Translates a response to SBE; a long one on a thread that may block.
-async fn translate(sbe: Sbe, response: ApiResponse) -> Response {
-    if !Sbe::is_slow(&response) {
+async fn translate(
+    gateway: &Gateway,
+    sbe: Sbe,
+    response: ApiResponse,
+    permit: Option<QueryPermit>,
+) -> Response {
+    if !Sbe::is_slow(&response, gateway.options.sizes()) {
         return sbe.to_http(response);
     }
-    let translated = tokio::task::spawn_blocking(move || sbe.to_http(response)).await;
+    let translated = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        sbe.to_http(response)
+    })
+    .await;
     translated.unwrap_or_else(|_| sbe.to_http(shutting_down()))
 }
 

@@ -295,7 +295,7 @@ impl Session<'_> {
                 reply::log(self.logged.take(), response.result.as_deref());
                 self.outbox.push(&[socket_response(id, &response, with_limits).bytes()]);
             }
-            Some(sbe) => self.sbe_reply(id, with_limits, sbe).send(response, None),
+            Some(sbe) => self.sbe_reply(id, with_limits, sbe).send(response, None, None),
         }
     }
 
@@ -316,6 +316,7 @@ impl Session<'_> {
             id: id.into(),
             with_limits,
             sbe,
+            sizes: self.api.gateway.options.sizes(),
             logged: self.logged.take(),
         }
     }

@@ -219,7 +219,7 @@ pub(crate) fn price_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
 
 pub(crate) fn book_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (instrument, _)| {
-        market_data::best(json, instrument);
+        market_data::best(instrument)(json);
         json.time_field("time", views.stamp);
         json.number_field("lastUpdateId", instrument.depth.last_update().0);
     })

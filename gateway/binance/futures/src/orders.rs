@@ -51,12 +51,10 @@ fn order_history(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryRe
 }
 
 pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> Result<HistoryResponse, ApiError> {
-    let (account, mut ids) = (read::account(views, call)?, Vec::new());
-    for (instrument, _) in read::contracts(views, call.params)? {
-        ids.extend(account.on(instrument.id).into_iter().flat_map(|activity| activity.open()));
-    }
-    ids.sort_unstable();
-    Ok(open_orders::response(views, call.unit, ids, queried_order))
+    let account = read::account(views, call)?.id;
+    let contracts = read::contracts(views, call.params)?;
+    let instruments = Vec::from_iter(contracts.into_iter().map(|(instrument, _)| instrument.id));
+    Ok(open_orders::response(views, call, account, instruments, queried_order))
 }
 
 pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {

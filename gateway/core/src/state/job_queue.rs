@@ -29,7 +29,7 @@ pub struct JobQueue<S> {
     sequence: AtomicU64,
     /// The commands up to this one arrived during a [pause](JobQueue::pause), and do not hold orders back.
     pause_end: AtomicU64,
-    /// By position. A connection has one query here at a time, or in a cluster those of one read index.
+    /// By position.
     jobs: Mutex<VecDeque<(u64, Job<S>)>>,
     /// One guard for each connection that waits, with the command at which it is dropped.
     held_back: Mutex<Vec<(u64, Box<dyn Send>)>>,

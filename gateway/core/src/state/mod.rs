@@ -23,6 +23,8 @@ mod job_queue;
 mod late_orders;
 pub mod limits;
 pub mod link;
+pub mod lists;
+pub mod long_queries;
 mod order_core;
 mod order_state;
 pub mod pending;

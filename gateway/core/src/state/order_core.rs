@@ -32,8 +32,6 @@ use super::sweep::Sweep;
 use super::view_core::ViewCore;
 use crate::latency::RequestTiming;
 
-/// The number of events that are applied before other tasks get to run.
-const EVENTS_PER_POLL: usize = 2_048;
 /// A pending request times out after this long.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -217,6 +215,7 @@ impl OrderCore {
 
     fn apply_events(&mut self) -> Result<(), EventLogError> {
         let (origin, position) = (self.link.origin(), self.target);
+        let events_max = self.state.shared.options.sizes().events_per_poll;
         let OrderCore { link, state, apis, pending, result_events, awaits_result, .. } = self;
         let mut pass = EventPass {
             origin,
@@ -230,9 +229,7 @@ impl OrderCore {
             cluster_cancels: self.cluster_cancels.as_mut(),
         };
         // Until the target is reached the last command may be incomplete, and its rest comes with the next poll.
-        if link
-            .poll(position, EVENTS_PER_POLL, &mut |events, first| pass.apply_all(events, first))?
-        {
+        if link.poll(position, events_max, &mut |events, first| pass.apply_all(events, first))? {
             pass.apis.settle(pass.state);
             pass.state.accounts.settle();
             pass.state.view_queue.set_position(self.index, position);

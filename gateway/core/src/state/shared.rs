@@ -13,15 +13,13 @@ use super::console::Console;
 use super::host::Host;
 use super::limits::Limits;
 use super::link::HistoryLink;
+use super::long_queries::LongQueries;
 use super::request_ids::RequestIds;
 use crate::error::ApiError;
 use crate::latency::Latency;
 use crate::options::{Options, Time};
 use crate::request_log::RequestLog;
 use crate::secret_filter::SECRETS;
-
-/// The most order-by-order snapshots that are encoded at a time.
-const SNAPSHOTS_MAX: usize = 64;
 
 /// Returns the commands that bring an instrument's generated prices up to this time.
 type MissedPrices = Box<dyn Fn(InstrumentId, Stamp) -> Vec<Command> + Send + Sync>;
@@ -37,8 +35,7 @@ pub struct SharedState {
     pub request_log: Option<Arc<RequestLog>>,
     /// A single permit to read the log for an order's audit trail.
     pub audit_trail_permit: Arc<Semaphore>,
-    /// One permit for each order-by-order snapshot that is being encoded.
-    pub snapshot_permits: Arc<Semaphore>,
+    pub long_queries: LongQueries,
     /// Set if this gateway plays generated markets. A symbol that nobody uses is played only once a minute.
     pub missed_prices: OnceLock<MissedPrices>,
     /// What the start still waits for, while the gateway serves already.
@@ -86,7 +83,7 @@ impl SharedState {
             console: Console::default(),
             request_log: RequestLog::new(&options),
             audit_trail_permit: Arc::new(Semaphore::new(1)),
-            snapshot_permits: Arc::new(Semaphore::new(SNAPSHOTS_MAX)),
+            long_queries: LongQueries::new(options.sizes().long_queries_max),
             keys_acknowledged: Mutex::default(),
             request_ids: Mutex::default(),
             limits: Mutex::new(limits),

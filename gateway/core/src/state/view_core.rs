@@ -25,8 +25,6 @@ use super::venues::LogState;
 use super::views::Views;
 use crate::options::Time;
 
-/// The number of events that are applied before other tasks get to run.
-const EVENTS_PER_POLL: usize = 2_048;
 /// The number of feed records that are applied before other tasks get to run.
 const RECORDS_PER_POLL: usize = 4_096;
 /// The order-by-order books are dropped after this many commands during which nothing has used them.
@@ -56,7 +54,7 @@ pub struct ViewCore {
     pub order_book_source: Option<Arc<OrderBookSource>>,
     /// The queries that wait for a mirror's candles. They run again when some arrive, and once a second.
     pub awaiting_candles: Vec<Job<ViewCore>>,
-    /// The next slices of long queries. A connection has at most one.
+    /// The next slices of the queries that are running.
     continuations: VecDeque<Job<ViewCore>>,
     link: Box<dyn EventLink>,
     /// The end of the events that are all applied, and of those that are being applied.
@@ -166,7 +164,8 @@ impl ViewCore {
         }
         let (views, mut active) = (&mut self.views, self.apis.lock());
         let apis = &mut active;
-        let is_done = self.link.poll(self.target, EVENTS_PER_POLL, &mut |events, first| {
+        let events_max = self.shared.options.sizes().events_per_poll;
+        let is_done = self.link.poll(self.target, events_max, &mut |events, first| {
             views.accounts.look_ahead(events);
             with_commands(events, first)
                 .for_each(|(event, command)| publish_event(views, apis, event, command));
@@ -186,19 +185,16 @@ impl ViewCore {
         Ok(true)
     }
 
-    /// Queues the next slice of a long query. All events and short queries go first.
+    /// Queues the next slice of a query. All events and new queries go first, so it must have copied what it shows.
     pub fn continue_later(&mut self, job: Job<ViewCore>) {
         self.continuations.push_back(job);
         // The first slice may have run on an order thread.
         self.queue.job_added.notify_one();
     }
 
-    /// Runs one such slice, so that many long queries delay the others no more than one does. Returns whether more wait.
+    /// Runs one such slice, so that many such queries delay the others no more than one does. Returns whether more wait.
     pub fn continue_one(&mut self) -> bool {
-        // Not inside a command, of which a slice would see only a part.
-        if self.target == self.position
-            && let Some(job) = self.continuations.pop_front()
-        {
+        if let Some(job) = self.continuations.pop_front() {
             job(self);
         }
         !self.continuations.is_empty()

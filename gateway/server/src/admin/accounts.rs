@@ -8,12 +8,12 @@ use gateway_core::state::signature::parse_public_key;
 use protocol::command::*;
 use protocol::instrument::AssetName;
 use protocol::text::is_name;
-use protocol::{Bytes, Envelope, KeyKind, TransferDirection};
+use protocol::{AccountId, AssetId, Bytes, Envelope, KeyKind, Stamp, TransferDirection};
 use serde::Deserialize;
 
 use super::futures::write_positions;
 use super::request::{Admin, AdminResult, amount, find, list, object, rejection};
-use accounts::{Account, Key};
+use accounts::{Account, Balance, Key};
 
 /// The web UI shows this many orders, so it needs no more symbols.
 const RECENT_SYMBOLS_MAX: usize = 400;
@@ -83,19 +83,17 @@ struct Moved {
 
 impl Admin<'_> {
     pub(super) async fn accounts(&self) -> AdminResult {
-        let ids = Vec::from_iter(self.core()?.views.accounts.iter().map(|account| account.id));
-        self.list_in_slices(&ids, |json, views, id| {
-            if let Some(account) = views.accounts.account(*id) {
-                json.object(|json| write_account(json, views, account));
-            }
-        })
-        .await
+        let copy = |views: &Views| {
+            Ok(views.accounts.iter().map(|account| ListedAccount::of(views, account)).collect())
+        };
+        self.list_in_slices(copy, |json, views, account: ListedAccount| account.write(json, views))
+            .await
     }
 
     pub(super) fn account(&self, name: &str) -> AdminResult {
         let core = self.core()?;
         let account = find(&core.views, name)?;
-        Ok(object(|json| write_account(json, &core.views, account)))
+        Ok(object(|json| ListedAccount::of(&core.views, account).write(json, &core.views)))
     }
 
     pub(super) fn recent_symbols(&self, name: &str) -> AdminResult {
@@ -139,20 +137,16 @@ impl Admin<'_> {
     }
 
     pub(super) async fn keys(&self, of: Option<&str>) -> AdminResult {
-        let mut names: Vec<ApiKey> = {
-            let core = self.core()?;
-            let account = of.map(|name| find(&core.views, name).map(|it| it.id)).transpose()?;
-            let keys = core.views.accounts.keys.iter();
-            let wanted = keys.filter(|(_, it)| account.is_none_or(|account| it.account == account));
-            wanted.map(|(name, _)| *name).collect()
+        let copy = |views: &Views| {
+            let account = of.map(|name| find(views, name).map(|account| account.id)).transpose()?;
+            let keys = views.accounts.keys.iter();
+            let wanted = keys.filter(|(_, key)| account.is_none_or(|id| key.account == id));
+            let mut keys =
+                Vec::from_iter(wanted.map(|(name, key)| ListedKey::of(views, name, key)));
+            keys.sort_unstable_by(|one, other| one.name.as_str().cmp(other.name.as_str()));
+            Ok(keys)
         };
-        names.sort_unstable_by(|one, other| one.as_str().cmp(other.as_str()));
-        self.list_in_slices(&names, |json, views, name| {
-            if let Some(key) = views.accounts.keys.get(name) {
-                json.object(|json| write_key(json, views, name, key));
-            }
-        })
-        .await
+        self.list_in_slices(copy, |json, views, key: ListedKey| key.write(json, views)).await
     }
 
     /// Adds a key. A generated secret is in this response, and is never shown again.
@@ -209,7 +203,7 @@ impl Admin<'_> {
         let core = self.core()?;
         let added = core.views.accounts.keys.get(&key).ok_or_else(ApiError::timeout)?;
         Ok(object(|json| {
-            write_key(json, &core.views, &key, added);
+            ListedKey::of(&core.views, &key, added).write(json, &core.views);
             if let Some(secret) = &generated {
                 json.text_field("secret", secret);
             }
@@ -312,29 +306,74 @@ fn write_words(json: &mut Json, name: &str, bits: u8, table: &[(&str, u8)]) {
     });
 }
 
-fn write_account(json: &mut Json, views: &Views, account: &Account) {
-    json.text_field("name", account.name.as_str());
-    json.number_field("uid", account.id.0);
-    json.number_field("tradeGroup", account.trade_group);
-    write_words(json, "permissions", account.permissions, &ACCOUNT_PERMISSIONS);
-    json.number_field("openOrders", account.all_open().len() as u64);
-    json.objects_field("balances", account.all_balances(), |json, (asset, balance)| {
-        let name = views.market.asset(asset).map_or("", |name| name.as_str());
-        json.text_field("asset", name);
-        json.decimal_field("free", balance.free);
-        json.decimal_field("locked", balance.locked);
-    });
-    json.array_field("positions", |json| write_positions(json, views, account));
+/// A copy of what the API shows of an account.
+struct ListedAccount {
+    id: AccountId,
+    name: AccountName,
+    trade_group: u32,
+    permissions: u8,
+    open_orders: usize,
+    balances: Vec<(AssetId, Balance)>,
+    /// As JSON, because their figures depend on the mark prices.
+    positions: Option<String>,
 }
 
-fn write_key(json: &mut Json, views: &Views, key: &ApiKey, it: &Key) {
-    json.text_field("key", key.as_str());
-    let owner = views.accounts.account(it.account);
-    json.text_field("account", owner.map_or("", |account| account.name.as_str()));
-    json.text_field("kind", it.kind.as_str());
-    write_words(json, "permissions", it.permissions, &KEY_PERMISSIONS);
-    json.time_field("added", it.added);
-    json.flag_field("isUsable", views.verifiers.get(key).is_some());
+impl ListedAccount {
+    fn of(views: &Views, account: &Account) -> ListedAccount {
+        let has_positions = account.futures.positions().any(|(_, _, position)| !position.is_flat());
+        ListedAccount {
+            id: account.id,
+            name: account.name,
+            trade_group: account.trade_group,
+            permissions: account.permissions,
+            open_orders: account.all_open_count(),
+            balances: account.all_balances().collect(),
+            positions: has_positions.then(|| list(|json| write_positions(json, views, account))),
+        }
+    }
+
+    fn write(self, json: &mut Json, views: &Views) {
+        json.text_field("name", self.name.as_str());
+        json.number_field("uid", self.id.0);
+        json.number_field("tradeGroup", self.trade_group);
+        write_words(json, "permissions", self.permissions, &ACCOUNT_PERMISSIONS);
+        json.number_field("openOrders", self.open_orders as u64);
+        json.objects_field("balances", self.balances, |json, (asset, balance)| {
+            let name = views.market.asset(asset).map_or("", |name| name.as_str());
+            json.text_field("asset", name);
+            json.decimal_field("free", balance.free);
+            json.decimal_field("locked", balance.locked);
+        });
+        json.raw_field("positions", self.positions.as_deref().unwrap_or("[]"));
+    }
+}
+
+/// A copy of what the API shows of a key.
+struct ListedKey {
+    name: ApiKey,
+    account: AccountId,
+    kind: KeyKind,
+    permissions: u8,
+    added: Stamp,
+    is_usable: bool,
+}
+
+impl ListedKey {
+    fn of(views: &Views, name: &ApiKey, key: &Key) -> ListedKey {
+        let Key { account, kind, permissions, added, .. } = *key;
+        let is_usable = views.verifiers.get(name).is_some();
+        ListedKey { name: *name, account, kind, permissions, added, is_usable }
+    }
+
+    fn write(self, json: &mut Json, views: &Views) {
+        json.text_field("key", self.name.as_str());
+        let owner = views.accounts.account(self.account);
+        json.text_field("account", owner.map_or("", |account| account.name.as_str()));
+        json.text_field("kind", self.kind.as_str());
+        write_words(json, "permissions", self.permissions, &KEY_PERMISSIONS);
+        json.time_field("added", self.added);
+        json.flag_field("isUsable", self.is_usable);
+    }
 }
 
 /// A generated key and its configured name have one secret, and only the name is limited to signed requests.

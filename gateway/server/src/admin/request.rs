@@ -6,6 +6,8 @@ use std::time::Duration;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::{Gateway, ViewGuard};
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::state::lists::write_in_slices;
+use gateway_core::state::long_queries::{LongWork, QueryGroup};
 use gateway_core::state::{
     CommandSender, ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest, Views,
 };
@@ -57,22 +59,27 @@ impl Admin<'_> {
         self.gateway.current_views().map_err(|_| ApiError::shutting_down())
     }
 
-    /// Writes a list that may be long, and lets the view thread do its other work in between.
-    pub(super) async fn list_in_slices<T>(
+    /// Responds with a list that may be long. `copy` copies its items from the views at one moment, and the view thread
+    /// does its other work while they are written.
+    pub(super) async fn list_in_slices<T: Send + 'static>(
         &self,
-        items: &[T],
-        write: fn(&mut Json, &Views, &T),
+        copy: impl FnOnce(&Views) -> Result<Vec<T>, ApiError>,
+        write: fn(&mut Json, &Views, T),
     ) -> AdminResult {
-        const ITEMS_PER_SLICE: usize = 200;
-        let mut json = Json::resume("[".to_owned(), TimeUnit::Millisecond);
-        for (index, slice) in items.chunks(ITEMS_PER_SLICE).enumerate() {
-            if index > 0 {
-                tokio::task::yield_now().await;
+        let queries = &self.gateway.shared.long_queries;
+        let _unfinished = queries.begin()?;
+        let _permit = queries.permit(QueryGroup::Admin, LongWork::List).await?;
+        let items = copy(&self.core()?.views)?;
+        let json = Json::resume("[".to_owned(), TimeUnit::Millisecond);
+        let mut work = write_in_slices(json, items, "]".to_owned(), write);
+        let time_slice = self.gateway.options.sizes().query_slice;
+        while !queries.is_timed_out() {
+            if let Some(text) = work(&self.gateway.views().views, time_slice) {
+                return Ok(text);
             }
-            let core = self.core()?;
-            slice.iter().for_each(|item| write(&mut json, &core.views, item));
+            tokio::task::yield_now().await;
         }
-        Ok(json.close("]"))
+        Err(ApiError::timeout())
     }
 
     /// Sends a command and waits until it was executed. Returns the number of orders that it closed.

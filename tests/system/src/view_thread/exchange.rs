@@ -122,6 +122,10 @@ fn listen() -> (TcpListener, SocketAddr) {
 impl Exchange {
     /// `more` are story lines that complete the venue.
     pub(super) fn start(more: &[&str]) -> Exchange {
+        Exchange::start_with(more, Options::default())
+    }
+
+    pub(super) fn start_with(more: &[&str], options: Options) -> Exchange {
         let mut node = Node { engine: Engine::new(), origin: Origin::default(), log: Vec::new() };
         let (mut slots, mut language) = (random_log::slots(), StoryParser::new(RULES_VERSION));
         let venue =
@@ -138,8 +142,7 @@ impl Exchange {
             permissions: key_permission::TRADE | key_permission::USER_DATA,
             material: Bytes::new(b"secret").unwrap(),
         });
-        let options =
-            Options { order_threads: ORDER_THREADS, rate_limits: true, ..Options::default() };
+        let options = Options { order_threads: ORDER_THREADS, rate_limits: true, ..options };
         let signals = Vec::from_iter((0..ORDER_THREADS).map(|_| Arc::default()));
         let link = NodeLink { node: Arc::new(Mutex::new(node)), signals, position: 0 };
         let views = ViewCore::new(
@@ -170,6 +173,11 @@ impl Exchange {
         })
     }
 
+    /// Begins a planned stop.
+    pub(super) fn stop(&self) {
+        self.stop.send_replace(true);
+    }
+
     /// Blocks the view thread, with the views locked, until the result is dropped.
     pub(super) fn hold_views(&self) -> Sender<()> {
         let ((hold, released), (blocks, is_blocked)) = (channel(), channel());
@@ -181,7 +189,7 @@ impl Exchange {
 
 impl Drop for Exchange {
     fn drop(&mut self) {
-        self.stop.send_replace(true);
+        self.stop();
         assert!(self.thread.take().unwrap().join().is_ok() || thread::panicking());
     }
 }

@@ -2,6 +2,7 @@
 
 mod exchange;
 mod fast_path;
+mod long_queries;
 mod standard_fix;
 
 use std::collections::BTreeSet;

@@ -155,6 +155,12 @@ pub(super) const SETTINGS: &[Setting] = &[
         value: Flag(|it| &mut it.gateway.assumes_load),
     },
     Setting {
+        key: "server.tiny_sizes",
+        default: "false",
+        about: "For tests: the gateway treats a few orders or symbols as it treats thousands. This is slow.",
+        value: Flag(|it| &mut it.gateway.has_tiny_sizes),
+    },
+    Setting {
         key: "server.ping_interval_ms",
         default: "20000",
         about: "Time between pings on a WebSocket.",

@@ -17,6 +17,7 @@ use axum::http::HeaderValue;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use gateway_core::error::ApiError;
+use gateway_core::sizes::Sizes;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
 use methods::Method;
 use protocol::{RateLimitInterval, RateLimitKind};
@@ -28,8 +29,6 @@ use websocket::frame::push_binary;
 use crate::api_response::{ApiResponse, to_http};
 use crate::params::Params;
 
-/// The translation of a longer JSON result would delay other clients, so it runs on a thread that may block.
-const INLINE_BYTES_MAX: usize = 8 * 1024;
 const DEPRECATED_HEADER: &str = "x-mbx-sbe-deprecated";
 /// The enum value for something that the schema cannot express.
 pub const NON_REPRESENTABLE: u8 = 254;
@@ -60,8 +59,8 @@ impl Sbe {
     }
 
     /// Whether the response is too long to be translated on a thread that serves connections.
-    pub(crate) fn is_slow(response: &ApiResponse) -> bool {
-        response.result.as_ref().is_ok_and(|json| json.len() > INLINE_BYTES_MAX)
+    pub(crate) fn is_slow(response: &ApiResponse, sizes: &Sizes) -> bool {
+        response.result.as_ref().is_ok_and(|json| json.len() > sizes.sbe_inline_bytes_max)
     }
 
     /// Encodes a REST response.

@@ -60,7 +60,7 @@ pub fn candles_in_slices(
     offset: Amount,
 ) -> HistoryResponse {
     let mut taken = Vec::new();
-    HistoryResponse::Sliced(Box::new(move |_, time_slice| {
+    HistoryResponse::Candles(Box::new(move |_, time_slice| {
         let began = Instant::now();
         for candle in &mut candles {
             taken.push(candle);

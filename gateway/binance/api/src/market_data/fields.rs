@@ -14,15 +14,17 @@ pub fn levels(json: &mut Json, depth: &Depth, side: Side, limit: usize) {
     }
 }
 
-/// Best bid and ask; an empty side is all zeros.
-pub fn best(json: &mut Json, instrument: &Instrument) {
+/// Copies the best bid and ask, and returns the function that writes them. An empty side is all zeros.
+pub fn best(instrument: &Instrument) -> impl FnOnce(&mut Json) + Send + use<> {
     let none = Level { price: Price::ZERO, quantity: Amount::ZERO, orders: 0 };
-    let best = |side| instrument.depth.best(side).unwrap_or(none);
-    let (bid, ask) = (best(Side::Buy), best(Side::Sell));
-    json.decimal_field("bidPrice", bid.price);
-    json.decimal_field("bidQty", bid.quantity);
-    json.decimal_field("askPrice", ask.price);
-    json.decimal_field("askQty", ask.quantity);
+    let bid = instrument.depth.best(Side::Buy).unwrap_or(none);
+    let ask = instrument.depth.best(Side::Sell).unwrap_or(none);
+    move |json: &mut Json| {
+        json.decimal_field("bidPrice", bid.price);
+        json.decimal_field("bidQty", bid.quantity);
+        json.decimal_field("askPrice", ask.price);
+        json.decimal_field("askQty", ask.quantity);
+    }
 }
 
 pub fn change(json: &mut Json, ticker: &Ticker) {

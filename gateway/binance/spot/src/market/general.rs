@@ -6,6 +6,7 @@ use gateway_core::exchange_info::{DisplayOptions, exchange_filters, symbol};
 use gateway_core::json::Json;
 use gateway_core::state::Views;
 use gateway_core::state::limits::{LimitScope, Rules};
+use gateway_core::state::lists::List;
 use marketdata::{Instrument, Market};
 use protocol::RateLimitKind;
 use protocol::command::VenueLimits;
@@ -15,7 +16,7 @@ use super::read;
 use binance_api::endpoint::Call;
 use binance_api::market_data::rate_limit;
 use binance_api::params::Params;
-use binance_api::rows::Rows;
+use binance_api::rows;
 
 /// Features that are not implemented. They are never shown as allowed, whatever a definition says.
 const UNSUPPORTED: u32 = flag::MARGIN;
@@ -69,7 +70,7 @@ pub(super) fn exchange_info(
     market: &Market,
     venue: &Venue,
     call: &Call<'_>,
-) -> Result<Rows, ApiError> {
+) -> Result<List, ApiError> {
     let permission_sets = call.params.boolean("showPermissionSets")?.unwrap_or(true);
     let shown = DisplayOptions { flags: !UNSUPPORTED, permission_sets };
     let symbols = symbols(market, call.params)?;
@@ -80,8 +81,9 @@ pub(super) fn exchange_info(
         json.array_field("exchangeFilters", |json| exchange_filters(json, &venue.limits));
         json.array_field("symbols", |_| {});
     });
-    Ok(Rows::new(call.unit, around, "]}".len(), symbols.into_iter(), move |json, instrument| {
-        symbol(json, &instrument.definition, shown);
+    Ok(rows::list(call.unit, around, "]}".len(), symbols.into_iter(), move |instrument| {
+        let definition = instrument.definition;
+        move |json: &mut Json| symbol(json, &definition, shown)
     }))
 }
 

@@ -15,17 +15,17 @@ mod tests;
 
 use gateway_core::error::ApiError;
 use gateway_core::state::Views;
+use gateway_core::state::lists::List;
 use methods::Method;
 
 use binance_api::endpoint::{
     Call, Endpoint, Handler, HistoryQuery, Names, Query, Weight, public, weight,
 };
-use binance_api::rows::Rows;
 
 const KLINES: &[&str] = &["startTime", "endTime", "timeZone", "limit"];
 const SYMBOLS: &[&str] = &["symbol", "symbols", "symbolStatus"];
 
-type RowsQuery = fn(&Views, &Call<'_>) -> Result<Rows, ApiError>;
+type RowsQuery = fn(&Views, &Call<'_>) -> Result<List, ApiError>;
 
 /// An endpoint without a key.
 pub(crate) const fn query(

@@ -1,8 +1,6 @@
 //! `depth/orders`: a snapshot of the order-by-order book, from which the stream `<symbol>@orders` continues.
 //! *Ours*. The book is copied on the view thread, and sorted and encoded on another.
 
-use std::sync::Arc;
-
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
@@ -16,7 +14,7 @@ pub(super) const WEIGHT: u32 = 50;
 
 /// Returns a job that encodes the book as it is now.
 ///
-/// Errors: the symbol is unknown, its book is wrong, or too many snapshots are being encoded.
+/// Errors: the symbol is unknown, or its book is wrong.
 pub(super) fn snapshot(views: &Views, call: &Call<'_>) -> Result<Blocking, ApiError> {
     let instrument = read::instrument(&views.market, call.params)?;
     let unreadable =
@@ -32,8 +30,6 @@ pub(super) fn snapshot(views: &Views, call: &Call<'_>) -> Result<Blocking, ApiEr
             "The order-by-order book of this symbol is unavailable because of a bug. Use depth.";
         ApiError::new(-1000, text).with_status(500)
     })?;
-    let permits = Arc::clone(&call.shared.snapshot_permits);
-    let permit = permits.try_acquire_owned().map_err(|_| ApiError::busy())?;
     let (copy, last_change, is_auction) = (book.copy(), book.last_change(), book.is_collecting());
     // A response that overruns the send queue would close the connection.
     let bytes_max =
@@ -47,7 +43,6 @@ pub(super) fn snapshot(views: &Views, call: &Call<'_>) -> Result<Blocking, ApiEr
             json.array_field("bids", |json| rows(json, &orders, Side::Buy));
             json.array_field("asks", |json| rows(json, &orders, Side::Sell));
         });
-        drop(permit);
         let text = "This book is too large for a WebSocket message. Use GET /api/v3/depth/orders.";
         if body.len() > bytes_max { Err(ApiError::new(-1020, text)) } else { Ok(body) }
     }))

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::{STATUS_WORDS, status_word};
 use gateway_core::json::Json;
+use gateway_core::state::lists::List;
 use marketdata::{Instrument, Market};
 use protocol::InstrumentId;
 
 use binance_api::endpoint::Call;
 use binance_api::params::{Params, SYMBOL_RANGE};
-use binance_api::rows::Rows;
+use binance_api::rows;
 
 /// The legal range that Binance prints for a list of symbols. It also returns this for an empty list.
 const SYMBOLS_RANGE: &str =
@@ -103,16 +104,17 @@ impl<'a> SymbolSelection<'a> {
     }
 
     /// Builds the response: an object for one symbol, otherwise an array of objects.
-    pub(super) fn to_rows(
+    pub(super) fn to_rows<Row: FnOnce(&mut Json) + Send + 'static>(
         &self,
         call: &Call<'_>,
-        row: impl Fn(&mut Json, &Instrument) + Send + 'static,
-    ) -> Rows {
+        copy_row: impl Fn(&Instrument) -> Row + 'static,
+    ) -> List {
         let around = match self {
             SymbolSelection::One(_) => "",
             SymbolSelection::Many(_) => "[]",
         };
-        Rows::new(call.unit, around.to_owned(), around.len() / 2, self.list().iter().copied(), row)
+        let instruments = self.list().iter().copied();
+        rows::list(call.unit, around.to_owned(), around.len() / 2, instruments, copy_row)
     }
 }
 

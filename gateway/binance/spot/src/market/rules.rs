@@ -3,13 +3,14 @@
 use gateway_core::calendar::write_trading_day;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
+use gateway_core::state::lists::List;
 use marketdata::{Instrument, Market};
 use protocol::command::TradingRules;
 
 use super::read::{self, SymbolSelection};
 use binance_api::endpoint::Call;
 use binance_api::params::Params;
-use binance_api::rows::Rows;
+use binance_api::rows;
 
 /// Weight of a request for the execution rules of many symbols.
 const WEIGHT_MAX: u32 = 40;
@@ -28,7 +29,7 @@ pub(super) fn execution_rules_weight(params: &Params<'_>) -> u32 {
 }
 
 /// `executionRules`: lists the symbols that have rules.
-pub(super) fn execution_rules(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+pub(super) fn execution_rules(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
     let is_named = call.params.has("symbol") || call.params.has("symbols");
     if is_named && call.params.has("symbolStatus") {
         return Err(ApiError::bad_combination());
@@ -37,10 +38,13 @@ pub(super) fn execution_rules(market: &Market, call: &Call<'_>) -> Result<Rows, 
     let has_some = |it: &&Instrument| multipliers(it.reference.rules()).iter().any(|it| it.1 != 0);
     let instruments = selection.list().iter().copied().filter(has_some);
     let around = "{\"symbolRules\":[]}".to_owned();
-    Ok(Rows::new(call.unit, around, "]}".len(), instruments, |json, instrument| {
-        json.text_field("symbol", instrument.symbol());
+    Ok(rows::list(call.unit, around, "]}".len(), instruments, |instrument| {
+        let symbol = instrument.definition.symbol;
         let multipliers = multipliers(instrument.reference.rules());
-        json.array_field("rules", |json| price_range(json, &multipliers));
+        move |json: &mut Json| {
+            json.text_field("symbol", symbol.as_str());
+            json.array_field("rules", |json| price_range(json, &multipliers));
+        }
     }))
 }
 

@@ -26,9 +26,13 @@ use binance_api::history_query::HistoryResponse;
 use binance_api::params::Params;
 
 /// Writes the entire response, one row per time slice.
-fn write_all(mut rows: binance_api::rows::Rows, market: &Market) -> String {
+fn write_all(list: gateway_core::state::lists::List, market: &Market) -> String {
+    let mut venue = crate::testing::Venue::new();
+    venue.views.market = market.clone();
+    let core = venue.core();
+    let mut work = (list.copy)(&core.views);
     loop {
-        if let Some(response) = rows.write(market, std::time::Duration::ZERO) {
+        if let Some(response) = work(&core.views, std::time::Duration::ZERO) {
             return response;
         }
     }
@@ -70,8 +74,8 @@ macro_rules! kept {
             let core = venue.core();
             match crate::market::$module::$name(&core.views, call)? {
                 HistoryResponse::Complete(text) => Ok(text),
-                HistoryResponse::Sliced(mut work) => Ok(std::iter::repeat_with(|| work(&core.views, std::time::Duration::ZERO)).flatten().next().unwrap()),
-                HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles => panic!("asks for more than the views keep"),
+                HistoryResponse::Candles(mut work) => Ok(std::iter::repeat_with(|| work(&core.views, std::time::Duration::ZERO)).flatten().next().unwrap()),
+                HistoryResponse::List(_) | HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles => panic!("asks for more than the views keep"),
             }
         }
     )*};

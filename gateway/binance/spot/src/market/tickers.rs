@@ -1,14 +1,15 @@
 //! Statistics of a day or a window, last prices, best bids and asks.
 
 use gateway_core::error::ApiError;
-use marketdata::{Instrument, Market, Ticker};
+use gateway_core::json::Json;
+use gateway_core::state::lists::List;
+use marketdata::{DetachedTicker, Instrument, Market, Ticker};
 use protocol::{DAY_NS, HOUR_NS, MINUTE_NS, Price, Stamp};
 
 use super::read::{self, SymbolSelection};
 use binance_api::endpoint::Call;
 use binance_api::market_data::{best, change, prices, volumes};
 use binance_api::params::Params;
-use binance_api::rows::Rows;
 
 /// The maximum number of symbols in one request for windows or trading days.
 const SYMBOLS_MAX: usize = 100;
@@ -50,58 +51,67 @@ pub(super) fn price_weight(params: &Params<'_>) -> u32 {
 }
 
 /// `ticker/24hr`.
-pub(super) fn day(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+pub(super) fn day(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
     let (extent, now) = (Extent::of(call.params)?, call.now);
     let selection = SymbolSelection::of(market, call.params)?;
-    Ok(selection.to_rows(call, move |json, instrument| {
-        let rolling = instrument.rolling(DAY_NS, now);
-        // Shown to the millisecond, unlike the window of `ticker`.
-        let open_stamp = Stamp(rolling.close_stamp.0.saturating_sub(DAY_NS));
-        let ticker = Ticker { open_stamp, ..rolling };
-        json.text_field("symbol", instrument.symbol());
-        if extent == Extent::Full {
-            change(json, &ticker);
-            json.decimal_field("prevClosePrice", ticker.previous_close);
-            json.decimal_field("lastPrice", ticker.last);
-            json.decimal_field("lastQty", ticker.last_quantity);
-            best(json, instrument);
-            json.decimal_field("openPrice", ticker.open);
-            json.decimal_field("highPrice", ticker.high);
-            json.decimal_field("lowPrice", ticker.low);
-        } else {
-            prices(json, &ticker);
+    Ok(selection.to_rows(call, move |instrument| {
+        let symbol = instrument.definition.symbol;
+        let rolling = instrument.detached_rolling(DAY_NS, now);
+        let write_best = best(instrument);
+        move |json: &mut Json| {
+            let rolling = rolling.complete();
+            // Shown to the millisecond, unlike the window of `ticker`.
+            let open_stamp = Stamp(rolling.close_stamp.0.saturating_sub(DAY_NS));
+            let ticker = Ticker { open_stamp, ..rolling };
+            json.text_field("symbol", symbol.as_str());
+            if extent == Extent::Full {
+                change(json, &ticker);
+                json.decimal_field("prevClosePrice", ticker.previous_close);
+                json.decimal_field("lastPrice", ticker.last);
+                json.decimal_field("lastQty", ticker.last_quantity);
+                write_best(json);
+                json.decimal_field("openPrice", ticker.open);
+                json.decimal_field("highPrice", ticker.high);
+                json.decimal_field("lowPrice", ticker.low);
+            } else {
+                prices(json, &ticker);
+            }
+            volumes(json, &ticker);
         }
-        volumes(json, &ticker);
     }))
 }
 
 /// `ticker`: a rolling window of the requested size.
-pub(super) fn window(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+pub(super) fn window(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
     let (window_ns, now) = (window_ns(call.params)?, call.now);
-    statistics(market, call, move |instrument| instrument.rolling(window_ns, now))
+    statistics(market, call, move |instrument| instrument.detached_rolling(window_ns, now))
 }
 
 /// `ticker/tradingDay`: the day in the requested time zone.
-pub(super) fn trading_day(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+pub(super) fn trading_day(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
     let (offset, now) = (read::time_zone(call.params)?, call.now);
-    statistics(market, call, move |instrument| instrument.trading_day(now, offset))
+    statistics(market, call, move |instrument| instrument.detached_trading_day(now, offset))
 }
 
 fn statistics(
     market: &Market,
     call: &Call<'_>,
-    ticker: impl Fn(&Instrument) -> Ticker + Send + 'static,
-) -> Result<Rows, ApiError> {
+    ticker: impl Fn(&Instrument) -> DetachedTicker + 'static,
+) -> Result<List, ApiError> {
     let extent = Extent::of(call.params)?;
     let selection = SymbolSelection::some(market, call.params, SYMBOLS_MAX)?;
-    Ok(selection.to_rows(call, move |json, instrument| {
+    Ok(selection.to_rows(call, move |instrument| {
+        let symbol = instrument.definition.symbol;
         let ticker = ticker(instrument);
-        json.text_field("symbol", instrument.symbol());
-        if extent == Extent::Full {
-            change(json, &ticker);
+        move |json: &mut Json| {
+            let ticker = ticker.complete();
+            json.text_field("symbol", symbol.as_str());
+            if extent == Extent::Full {
+                change(json, &ticker);
+            }
+            prices(json, &ticker);
+            volumes(json, &ticker);
         }
-        prices(json, &ticker);
-        volumes(json, &ticker);
     }))
 }
 
@@ -122,20 +132,28 @@ fn parse_window(text: &str) -> Option<u64> {
 }
 
 /// `ticker/price`; 0 if there is no price yet, and after a delisting.
-pub(super) fn price(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+pub(super) fn price(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
     let selection = SymbolSelection::of(market, call.params)?;
-    Ok(selection.to_rows(call, move |json, instrument| {
-        json.text_field("symbol", instrument.symbol());
-        json.decimal_field("price", instrument.ticker_price().unwrap_or(Price::ZERO));
+    Ok(selection.to_rows(call, |instrument| {
+        let symbol = instrument.definition.symbol;
+        let price = instrument.detached_ticker_price();
+        move |json: &mut Json| {
+            json.text_field("symbol", symbol.as_str());
+            json.decimal_field("price", price().unwrap_or(Price::ZERO));
+        }
     }))
 }
 
 /// `ticker/bookTicker`.
-pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<List, ApiError> {
     let selection = SymbolSelection::of(market, call.params)?;
-    Ok(selection.to_rows(call, move |json, instrument| {
-        json.text_field("symbol", instrument.symbol());
-        best(json, instrument);
+    Ok(selection.to_rows(call, |instrument| {
+        let symbol = instrument.definition.symbol;
+        let write_best = best(instrument);
+        move |json: &mut Json| {
+            json.text_field("symbol", symbol.as_str());
+            write_best(json);
+        }
     }))
 }
 

@@ -3,11 +3,11 @@
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
-use protocol::{ExecutionId, MILLISECOND_NS, OrderId, PreventedMatchId, Stamp};
+use protocol::{ExecutionId, MILLISECOND_NS, PreventedMatchId, Stamp};
 
 use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
 use crate::executions;
-use accounts::{Activity, Order, OrderList};
+use accounts::{Account, Activity, Order, OrderList};
 use binance_api::endpoint::Call;
 use binance_api::history_query::HistoryResponse;
 use binance_api::not_found::not_found;
@@ -41,14 +41,14 @@ fn write_order(views: &Views, json: &mut Json, order: &Order) {
 /// `GET /api/v3/openOrders`
 pub(super) fn open_orders(views: &Views, call: &Call<'_>) -> Result<HistoryResponse, ApiError> {
     let account = call.account()?;
-    let open: Vec<OrderId> = match call.params.has("symbol") {
-        true => {
-            let instrument = instrument(&views.market, call.params)?.id;
-            activity(views, account, instrument).map_or(Vec::new(), |it| it.open().collect())
-        }
-        false => views.accounts.account(account).map_or(Vec::new(), |account| account.open()),
+    let instruments = if call.params.has("symbol") {
+        vec![instrument(&views.market, call.params)?.id]
+    } else {
+        let with_orders = views.accounts.account(account).into_iter();
+        let with_orders = with_orders.flat_map(Account::instruments_with_orders);
+        with_orders.filter(|id| views.market.instrument(*id).is_some()).collect()
     };
-    Ok(open_orders::response(views, call.unit, open, |json, views, order| {
+    Ok(open_orders::response(views, call, account, instruments, |json, views, order| {
         write_order(views, json, order)
     }))
 }

@@ -355,10 +355,12 @@ fn query(core: &ViewCore, method: &str, query: &str, is_socket: bool) -> Result<
         Handler::Query(run) => run(&core.views, call),
         Handler::History(recall) => match recall(&core.views, call)? {
             HistoryResponse::Complete(text) => Ok(text),
-            HistoryResponse::Sliced(mut work) => {
-                Ok(work(&core.views, std::time::Duration::MAX).unwrap())
+            HistoryResponse::List(list) => {
+                Ok((list.copy)(&core.views)(&core.views, std::time::Duration::MAX).unwrap())
             }
-            HistoryResponse::Older(_) | HistoryResponse::AwaitsCandles => {
+            HistoryResponse::Candles(_)
+            | HistoryResponse::Older(_)
+            | HistoryResponse::AwaitsCandles => {
                 panic!("{method} asks for more than the views keep")
             }
         },

@@ -1,0 +1,189 @@
+//! The queries that take long, or wait for something.
+//!
+//! **Invariants:** a query that holds data of the views also holds its place in the send queue. One that waits holds
+//! neither, and begins again when it may go on.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use gateway_core::error::ApiError;
+use gateway_core::state::ViewCore;
+use gateway_core::state::history_storage::read_checked;
+use gateway_core::state::lists::{List, Sliced};
+use gateway_core::state::long_queries::{LongWork, QueryGroup};
+use marketdata::Interval;
+
+use super::Query;
+use crate::endpoint::Blocking;
+use crate::history_query::Older;
+
+/// How long a query waits for a mirror's candles, and how many may wait. Common clients give up after ten seconds.
+const CANDLES_TIMEOUT: Duration = Duration::from_secs(8);
+const CANDLE_QUERIES_MAX: usize = 1_024;
+
+impl Query {
+    pub(super) fn write_list(mut self, core: &mut ViewCore, list: List) {
+        let is_long = list.length > core.shared.options.sizes().short_list_max;
+        if is_long && !self.take_permit(core, LongWork::List) {
+            return self.wait_for_permit(core, LongWork::List);
+        }
+        match read_checked(|| (list.copy)(&core.views)) {
+            Ok(work) => self.write_slices(core, work),
+            Err(error) => self.finish(Err(error)),
+        }
+    }
+
+    fn write_slices(self, core: &mut ViewCore, mut work: Sliced) {
+        if let Some(query) = self.run_slice(core, &mut work) {
+            core.continue_later(Box::new(|core| query.write_slices(core, work)));
+        }
+    }
+
+    /// How long candles take shows only while they are generated. So a query needs no permit for its first slices,
+    /// and a short one never waits.
+    pub(super) fn generate_candles(mut self, core: &mut ViewCore, mut work: Sliced, slices: u32) {
+        let is_long = slices >= core.shared.options.sizes().short_slices_max;
+        if is_long && !self.take_permit(core, LongWork::Candles) {
+            return self.wait_for_permit(core, LongWork::Candles);
+        }
+        if let Some(query) = self.run_slice(core, &mut work) {
+            let slices = slices.saturating_add(1);
+            core.continue_later(Box::new(move |core| query.generate_candles(core, work, slices)));
+        }
+    }
+
+    /// Works for one time slice. Returns the query if it has to go on.
+    fn run_slice(self, core: &ViewCore, work: &mut Sliced) -> Option<Query> {
+        let time_slice = core.shared.options.sizes().query_slice;
+        if let Some(result) = read_checked(|| work(&core.views, time_slice)).transpose() {
+            self.finish(result);
+            return None;
+        }
+        self.unless_ended(core.shared.long_queries.is_timed_out())
+    }
+
+    /// Ends the query if its client has left, or if a stop waits no longer.
+    fn unless_ended(self, is_timed_out: bool) -> Option<Query> {
+        if self.reply.is_abandoned() {
+            return None;
+        }
+        if is_timed_out {
+            self.finish(Err(ApiError::timeout()));
+            return None;
+        }
+        Some(self)
+    }
+
+    pub(super) fn respond_with_order_books(mut self, core: &mut ViewCore) {
+        if core.views.order_books.is_some() {
+            if !self.take_permit(core, LongWork::List) {
+                return self.wait_for_permit(core, LongWork::List);
+            }
+            return core.with_order_books(Box::new(|core| self.respond(core)));
+        }
+        // They could not be rebuilt, which the handler says.
+        if self.waits_since.is_some() {
+            return self.respond(core);
+        }
+        self.let_others_pass();
+        core.with_order_books(Box::new(|_| self.begin_again_later()));
+    }
+
+    pub(super) fn build_on_other_thread(mut self, build: Blocking) {
+        self.resume_reading();
+        let runtime = self.order_thread.runtime.clone();
+        runtime.spawn_blocking(move || self.finish(read_checked(build).flatten()));
+    }
+
+    pub(super) fn read_history(mut self, core: &ViewCore, older: Older) {
+        let Some(history) = &core.shared.history else {
+            return self.finish(Err(ApiError::busy()));
+        };
+        self.resume_reading();
+        if !self.take_permit(core, LongWork::Database) {
+            return self.wait_for_permit(core, LongWork::Database);
+        }
+        history.read(Box::new(move |store| {
+            self.finish(store.map_err(ApiError::from).and_then(older));
+        }));
+    }
+
+    pub(super) fn wait_for_candles(mut self, core: &mut ViewCore) {
+        let may_wait = self.waits_since.is_none_or(|since| since.elapsed() < CANDLES_TIMEOUT)
+            && core.awaiting_candles.len() < CANDLE_QUERIES_MAX
+            && !core.shared.is_draining();
+        if !may_wait {
+            return self.finish(Err(ApiError::missing_candles()));
+        }
+        self.let_others_pass();
+        core.awaiting_candles.push(Box::new(|_| self.begin_again_later()));
+    }
+
+    fn group(&self) -> QueryGroup {
+        QueryGroup::Client {
+            requester: self.requester,
+            is_socket: self.is_socket,
+            method: self.endpoint.method,
+            interval: self.params.get("interval").and_then(Interval::parse),
+        }
+    }
+
+    /// Returns whether the query has a permit now.
+    fn take_permit(&mut self, core: &ViewCore, work: LongWork) -> bool {
+        if self.permit.is_none() {
+            self.permit = core.shared.long_queries.try_permit(self.group(), work);
+        }
+        self.permit.is_some()
+    }
+
+    fn wait_for_permit(mut self, core: &ViewCore, work: LongWork) {
+        self.release_place();
+        let shared = Arc::clone(&core.shared);
+        self.order_thread.runtime.clone().spawn(async move {
+            match shared.long_queries.permit(self.group(), work).await {
+                Ok(permit) => {
+                    self.permit = Some(permit);
+                    self.begin_again();
+                }
+                Err(error) => self.finish(Err(error)),
+            }
+        });
+    }
+
+    /// For a caller that holds the lock of the views, and so must not lock an order core.
+    fn begin_again_later(self) {
+        self.order_thread.runtime.clone().spawn(async move { self.begin_again() });
+    }
+
+    fn begin_again(self) {
+        let Some(gateway) = self.order_thread.gateway.upgrade() else { return };
+        let is_timed_out = gateway.shared.long_queries.is_timed_out();
+        let Some(mut query) = self.unless_ended(is_timed_out) else { return };
+        let mut core = gateway.orders(query.order_thread.index);
+        if core.catch_up().is_err() {
+            return query.finish(Err(ApiError::shutting_down()));
+        }
+        query.now = core.state.now();
+        query.enqueue_if_permitted(&core);
+    }
+
+    /// The query waits for work that is not its own, so its connection goes on without it.
+    fn let_others_pass(&mut self) {
+        self.waits_since.get_or_insert_with(Instant::now);
+        self.permit = None;
+        self.release_place();
+        self.resume_reading();
+    }
+
+    fn release_place(&mut self) {
+        if let Some(socket) = self.reply.on_socket() {
+            socket.release_place();
+        }
+    }
+
+    fn resume_reading(&mut self) {
+        if let Some(socket) = self.reply.on_socket() {
+            socket.pause_reading(false);
+        }
+    }
+}
