@@ -14,6 +14,7 @@ mod checkpoints;
 mod child;
 mod cluster;
 mod cluster_faults;
+mod consistent_queries;
 mod controls;
 mod decisions;
 mod demo;
