@@ -11,7 +11,7 @@ pub struct Sizes {
     pub query_slice: Duration,
     /// A list with more items is a long query. So many orders take about a millisecond.
     pub short_list_max: usize,
-    /// A request for candles that takes more slices is a long query.
+    /// A query that takes more slices is long too.
     pub short_slices_max: u32,
     /// The long queries of one kind that run at a time.
     pub long_queries_max: usize,

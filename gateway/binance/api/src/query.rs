@@ -244,7 +244,7 @@ impl Query {
         match outcome {
             Ok(Outcome::Complete(body)) => self.finish(Ok(body)),
             Ok(Outcome::List(list)) => self.write_list(core, list),
-            Ok(Outcome::Candles(work)) => self.generate_candles(core, work, 0),
+            Ok(Outcome::Candles(work)) => self.run_in_slices(core, work, 0),
             Ok(Outcome::Blocking(build)) => self.build_on_other_thread(build),
             Ok(Outcome::Older(older)) => self.read_history(core, older),
             Ok(Outcome::AwaitsCandles) => self.wait_for_candles(core),

@@ -24,7 +24,8 @@ const GROUP_QUERIES_MAX: usize = 10_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LongWork {
     List,
-    Candles,
+    /// Generated prices, for candles or tickers.
+    Generation,
     Database,
 }
 
@@ -148,7 +149,7 @@ mod tests {
         let queries = LongQueries::new(1);
         let finished = Mutex::new(Vec::new());
         let run = async |account, number| {
-            let _permit = queries.permit(group(account), LongWork::Candles).await.unwrap();
+            let _permit = queries.permit(group(account), LongWork::Generation).await.unwrap();
             tokio::task::yield_now().await;
             finished.lock().push((account, number));
         };
@@ -161,11 +162,12 @@ mod tests {
     #[test]
     fn a_list_does_not_wait_for_candles() {
         let queries = LongQueries::new(2);
-        let running = [1, 2].map(|account| queries.try_permit(group(account), LongWork::Candles));
+        let running =
+            [1, 2].map(|account| queries.try_permit(group(account), LongWork::Generation));
         assert!(running.iter().all(Option::is_some));
-        assert!(queries.try_permit(group(3), LongWork::Candles).is_none());
+        assert!(queries.try_permit(group(3), LongWork::Generation).is_none());
         assert!(queries.try_permit(group(3), LongWork::List).is_some());
         drop(running);
-        assert!(queries.try_permit(group(1), LongWork::Candles).is_some());
+        assert!(queries.try_permit(group(1), LongWork::Generation).is_some());
     }
 }

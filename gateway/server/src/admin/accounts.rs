@@ -83,11 +83,14 @@ struct Moved {
 
 impl Admin<'_> {
     pub(super) async fn accounts(&self) -> AdminResult {
+        let length = self.core()?.views.accounts.iter().count();
         let copy = |views: &Views| {
-            Ok(views.accounts.iter().map(|account| ListedAccount::of(views, account)).collect())
+            views.accounts.iter().map(|account| ListedAccount::of(views, account)).collect()
         };
-        self.list_in_slices(copy, |json, views, account: ListedAccount| account.write(json, views))
-            .await
+        self.list_in_slices(length, copy, |json, views, account: ListedAccount| {
+            account.write(json, views)
+        })
+        .await
     }
 
     pub(super) fn account(&self, name: &str) -> AdminResult {
@@ -137,16 +140,19 @@ impl Admin<'_> {
     }
 
     pub(super) async fn keys(&self, of: Option<&str>) -> AdminResult {
+        let account = of.map(|name| find(&self.core()?.views, name).map(|found| found.id));
+        let account = account.transpose()?;
+        let is_wanted = |key: &Key| account.is_none_or(|account| key.account == account);
+        let length = self.core()?.views.accounts.keys.values().filter(|key| is_wanted(key)).count();
         let copy = |views: &Views| {
-            let account = of.map(|name| find(views, name).map(|account| account.id)).transpose()?;
-            let keys = views.accounts.keys.iter();
-            let wanted = keys.filter(|(_, key)| account.is_none_or(|id| key.account == id));
+            let wanted = views.accounts.keys.iter().filter(|(_, key)| is_wanted(key));
             let mut keys =
                 Vec::from_iter(wanted.map(|(name, key)| ListedKey::of(views, name, key)));
             keys.sort_unstable_by(|one, other| one.name.as_str().cmp(other.name.as_str()));
-            Ok(keys)
+            keys
         };
-        self.list_in_slices(copy, |json, views, key: ListedKey| key.write(json, views)).await
+        self.list_in_slices(length, copy, |json, views, key: ListedKey| key.write(json, views))
+            .await
     }
 
     /// Adds a key. A generated secret is in this response, and is never shown again.

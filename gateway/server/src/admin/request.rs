@@ -59,22 +59,27 @@ impl Admin<'_> {
         self.gateway.current_views().map_err(|_| ApiError::shutting_down())
     }
 
-    /// Responds with a list that may be long. `copy` copies its items from the views at one moment, and the view thread
+    /// Responds with a list of about this length. `copy` copies its items from the views at one moment, and the view thread
     /// does its other work while they are written.
     pub(super) async fn list_in_slices<T: Send + 'static>(
         &self,
-        copy: impl FnOnce(&Views) -> Result<Vec<T>, ApiError>,
+        length: usize,
+        copy: impl FnOnce(&Views) -> Vec<T>,
         write: fn(&mut Json, &Views, T),
     ) -> AdminResult {
         let queries = &self.gateway.shared.long_queries;
         let _unfinished = queries.begin()?;
-        let _permit = queries.permit(QueryGroup::Admin, LongWork::List).await?;
-        let items = copy(&self.core()?.views)?;
+        let sizes = self.gateway.options.sizes();
+        let _permit = if length > sizes.short_list_max {
+            Some(queries.permit(QueryGroup::Admin, LongWork::List).await?)
+        } else {
+            None
+        };
+        let items = copy(&self.core()?.views);
         let json = Json::resume("[".to_owned(), TimeUnit::Millisecond);
         let mut work = write_in_slices(json, items, "]".to_owned(), write);
-        let time_slice = self.gateway.options.sizes().query_slice;
         while !queries.is_timed_out() {
-            if let Some(text) = work(&self.gateway.views().views, time_slice) {
+            if let Some(text) = work(&self.gateway.views().views, sizes.query_slice) {
                 return Ok(text);
             }
             tokio::task::yield_now().await;

@@ -28,38 +28,27 @@ impl Query {
             return self.wait_for_permit(core, LongWork::List);
         }
         match read_checked(|| (list.copy)(&core.views)) {
-            Ok(work) => self.write_slices(core, work),
+            Ok(work) => self.run_in_slices(core, work, 0),
             Err(error) => self.finish(Err(error)),
         }
     }
 
-    fn write_slices(self, core: &mut ViewCore, mut work: Sliced) {
-        if let Some(query) = self.run_slice(core, &mut work) {
-            core.continue_later(Box::new(|core| query.write_slices(core, work)));
+    /// Works for one time slice, and goes on after the events and queries that have come meanwhile.
+    ///
+    /// How long generated candles and tickers take shows only while they are generated. So a query needs no permit for
+    /// its first slices, and a short one never waits.
+    pub(super) fn run_in_slices(mut self, core: &mut ViewCore, mut work: Sliced, slices: u32) {
+        let sizes = core.shared.options.sizes();
+        if slices >= sizes.short_slices_max && !self.take_permit(core, LongWork::Generation) {
+            return self.wait_for_permit(core, LongWork::Generation);
         }
-    }
-
-    /// How long candles take shows only while they are generated. So a query needs no permit for its first slices,
-    /// and a short one never waits.
-    pub(super) fn generate_candles(mut self, core: &mut ViewCore, mut work: Sliced, slices: u32) {
-        let is_long = slices >= core.shared.options.sizes().short_slices_max;
-        if is_long && !self.take_permit(core, LongWork::Candles) {
-            return self.wait_for_permit(core, LongWork::Candles);
+        if let Some(result) = read_checked(|| work(&core.views, sizes.query_slice)).transpose() {
+            return self.finish(result);
         }
-        if let Some(query) = self.run_slice(core, &mut work) {
+        if let Some(query) = self.unless_ended(core.shared.long_queries.is_timed_out()) {
             let slices = slices.saturating_add(1);
-            core.continue_later(Box::new(move |core| query.generate_candles(core, work, slices)));
+            core.continue_later(Box::new(move |core| query.run_in_slices(core, work, slices)));
         }
-    }
-
-    /// Works for one time slice. Returns the query if it has to go on.
-    fn run_slice(self, core: &ViewCore, work: &mut Sliced) -> Option<Query> {
-        let time_slice = core.shared.options.sizes().query_slice;
-        if let Some(result) = read_checked(|| work(&core.views, time_slice)).transpose() {
-            self.finish(result);
-            return None;
-        }
-        self.unless_ended(core.shared.long_queries.is_timed_out())
     }
 
     /// Ends the query if its client has left, or if a stop waits no longer.
