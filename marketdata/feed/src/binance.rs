@@ -122,7 +122,7 @@ impl Binance {
         self
     }
 
-    /// Sets the levels per side of a snapshot request: 5, 10, 20, 50, 100, 500, 1000, or 5000 on spot.
+    /// Sets the levels per side of a snapshot request: 5, 10, 20, 50, 100, 500, 1000, or up to 7500 on spot.
     #[must_use]
     pub fn with_snapshot_levels(mut self, levels: u32) -> Binance {
         self.snapshot_levels = levels;
@@ -149,7 +149,8 @@ impl Binance {
             (Market::Spot, ..=100) => 5,
             (Market::Spot, ..=500) => 25,
             (Market::Spot, ..=1_000) => 50,
-            (Market::Spot, _) => 250,
+            (Market::Spot, ..=5_000) => 250,
+            (Market::Spot, _) => 500,
             (Market::UsdM, ..=50) => 2,
             (Market::UsdM, ..=100) => 5,
             (Market::UsdM, ..=500) => 10,

@@ -15,7 +15,7 @@ from websockets.http11 import Request, Response
 from websockets.sync.server import ServerConnection, serve
 
 VENUES = ("binance", "binance-usdm", "bitget")
-DEPTH_WEIGHTS = {100: 5, 500: 25, 1000: 50, 5000: 250}
+DEPTH_WEIGHTS = {100: 5, 500: 25, 1000: 50, 5000: 250, 7500: 500}
 
 
 class Subscriber:

@@ -9,7 +9,7 @@ use crate::binance::layout::is_id;
 /// FIX SBE has one byte for the length of an id.
 const ID_BYTES_MAX: usize = 255;
 /// The largest MarketDepth in Binance FIX.
-const BINANCE_DEPTH_MAX: u64 = 5_000;
+const BINANCE_DEPTH_MAX: u64 = 7_500;
 
 /// Why a request is not executed.
 #[derive(Debug)]

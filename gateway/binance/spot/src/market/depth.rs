@@ -11,7 +11,7 @@ use binance_api::market_data::levels;
 use binance_api::params::Params;
 
 const LIMIT_DEFAULT: usize = 100;
-const LIMIT_MAX: usize = 5_000;
+const LIMIT_MAX: usize = 7_500;
 
 /// Depends on the number of levels requested.
 pub(super) fn weight(params: &Params<'_>) -> u32 {
@@ -19,7 +19,8 @@ pub(super) fn weight(params: &Params<'_>) -> u32 {
         Ok(0..=100) | Err(_) => 5,
         Ok(101..=500) => 25,
         Ok(501..=1_000) => 50,
-        Ok(_) => 250,
+        Ok(1_001..=5_000) => 250,
+        Ok(_) => 500,
     }
 }
 

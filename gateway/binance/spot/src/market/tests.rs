@@ -254,7 +254,9 @@ fn a_request_weighs_what_the_documents_say() {
         ("limit=501", 50),
         ("limit=1000", 50),
         ("limit=1001", 250),
-        ("limit=999999", 250),
+        ("limit=5000", 250),
+        ("limit=5001", 500),
+        ("limit=999999", 500),
         ("limit=x", 5),
     ] {
         check("depth", limit, weight);

@@ -103,7 +103,7 @@ impl Follower {
                 let one = (&[Side::Sell][..], "267=2|269=2|269=1");
                 (random.pick(&[0, 0, 1, 3, 25]), random.pick(&[both, both, one]))
             }
-            _ => (random.pick(&[1, 5_000]), both),
+            _ => (random.pick(&[1, 7_500]), both),
         };
         let client = Client::new(connection, dialect);
         let update_type = if dialect == Dialect::Standard { random.below(2) } else { 1 };

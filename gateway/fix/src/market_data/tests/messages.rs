@@ -130,7 +130,7 @@ fn a_request_that_cannot_be_executed_is_rejected_with_its_reason() {
     assert_eq!(responses, ["35=3|45=2|372=V|25016=-1121|58=Invalid symbol.|"]);
     check(Dialect::Binance, &format!("263=1|264=1|{BTC}267=1|269=0|"), "a|25016=-1128|");
     check(Dialect::Binance, &format!("263=1|264=0|{BTC}{BOOK}"), "a|25016=-1130|");
-    check(Dialect::Binance, &format!("263=1|264=5001|{BTC}{BOOK}"), "a|25016=-1130|");
+    check(Dialect::Binance, &format!("263=1|264=7501|{BTC}{BOOK}"), "a|25016=-1130|");
     check(Dialect::Binance, &format!("263=1|264=9|{BTC}{BOOK}"), "a|281=2|25016=-1191|58=Similar");
 }
 
