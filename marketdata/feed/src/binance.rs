@@ -18,6 +18,7 @@ use crate::decimal::Decimal;
 use crate::message::{
     Depth, Item, ParseError, ParsedMark, ParsedMessage, ParsedQuote, ParsedTrade, Symbol,
 };
+use crate::reserve;
 use crate::scan::ScanMarketData;
 use crate::time::event_ns;
 use crate::url::encoded;
@@ -129,14 +130,15 @@ impl Binance {
         self
     }
 
-    /// Chooses the smallest snapshot that has the levels that are kept (0 is all). With many books it is smaller, so
-    /// that all of them can start at once.
+    /// Chooses the smallest snapshot that has the levels that are kept (0 is all) and their reserve. With many books it
+    /// is smaller, so that all of them can start at once.
     #[must_use]
     pub fn with_snapshots_for(self, levels_kept: usize, books: usize) -> Binance {
         let budget = self.limits().own_weight() as usize;
+        let wanted = reserve::snapshot_levels(levels_kept);
         let mut chosen = CHECK_LEVELS;
         for levels in [500, 1_000, 5_000].into_iter().filter(|it| *it <= self.snapshot_levels) {
-            let needs_more = levels_kept == 0 || levels_kept > chosen as usize;
+            let needs_more = levels_kept == 0 || wanted > chosen as usize;
             if needs_more && books * (self.weight(levels) as usize) < budget {
                 chosen = levels;
             }

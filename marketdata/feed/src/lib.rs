@@ -20,6 +20,7 @@ pub mod log;
 mod message;
 pub mod multiplier;
 pub mod normalizer;
+mod reserve;
 mod scan;
 pub mod session;
 pub mod shell;

@@ -84,7 +84,8 @@ impl Session {
         let index = self.sources.len();
         self.next_source = id.saturating_add(1);
         self.by_symbol.insert(symbol, index);
-        self.sources.push(Source::new(id, symbol, self.connection.options.depth_max));
+        let SessionOptions { depth_max, refills, .. } = self.connection.options;
+        self.sources.push(Source::new(id, symbol, depth_max, refills));
         index
     }
 

@@ -4,6 +4,7 @@ use crate::book::{Book, Scales};
 use crate::freshness::Arrival;
 use crate::idle::{IdleCheck, IdleTimes, UpdatePace};
 use crate::message::Symbol;
+use crate::reserve::{KEPT_LEVELS_MIN, PublishedLevels};
 use crate::venue::LastUpdate;
 use protocol::feed::{
     FeedBookCommitted, FeedChannel, FeedDepthChanged, FeedReason, FeedState, FeedStatusChanged,
@@ -52,6 +53,8 @@ pub struct Source {
     pub(crate) id: u32,
     pub(crate) symbol: Symbol,
     pub(crate) book: Book,
+    /// Set if the book keeps a reserve of levels that are not published.
+    pub(crate) published_levels: Option<PublishedLevels>,
     pub(crate) state: FeedState,
     pub(crate) reason: FeedReason,
     pub(crate) counts: Counts,
@@ -113,11 +116,14 @@ pub(crate) struct BufferedUpdate {
 }
 
 impl Source {
-    pub(crate) fn new(id: u32, symbol: Symbol, depth_max: usize) -> Source {
+    pub(crate) fn new(id: u32, symbol: Symbol, depth_max: usize, is_live: bool) -> Source {
+        let has_reserve = is_live && (1..KEPT_LEVELS_MIN).contains(&depth_max);
+        let levels_kept = if has_reserve { KEPT_LEVELS_MIN } else { depth_max };
         Source {
             id,
             symbol,
-            book: Book::new(Scales::default(), depth_max),
+            book: Book::new(Scales::default(), levels_kept),
+            published_levels: has_reserve.then(|| PublishedLevels::new(depth_max)),
             state: FeedState::Connecting,
             reason: FeedReason::EMPTY,
             counts: Counts::default(),

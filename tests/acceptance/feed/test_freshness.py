@@ -93,13 +93,15 @@ def test_deep_levels_are_unknown_until_a_snapshot_is_merged(start, venue):
     def totals(depth):
         return [it["bids"] for it in get(exchange, "/feed/v1/obi", symbol="BTCUSDT", depth=depth)[1]["obi"]]
 
-    venue.bids = {Decimal(10_000 - it) / 100: "1" for it in range(300)}
+    venue.bids = {Decimal(10_000 - it) / 100: "1" for it in range(1000)}
     exchange = start("--set=feed.sources=binance:BTCUSDT", "--set=feed.levels_max=100")
     until(lambda: source(exchange)["state"] == "synced", "the book")
     assert totals("100,200bps") == ["100.00000000", None]
-    venue.update(dict.fromkeys(sorted(venue.bids)[-30:], "0"))
+    # The snapshot had 500 levels, and the next one cannot be read.
+    venue.snapshot = "no book"
+    venue.update(dict.fromkeys(sorted(venue.bids)[-430:], "0"))
     until(lambda: totals("70,71") == ["70.00000000", None], "fewer known levels")
-    venue.update(dict.fromkeys(sorted(venue.bids)[-30:], "0"))
+    venue.snapshot = None
     until(lambda: totals("100") == ["100.00000000"], "the snapshot")
     assert source(exchange)["resyncs"] == 0
 

@@ -170,7 +170,7 @@ impl Connection {
             symbol: source.symbol,
             price_scale: scales.price,
             quantity_scale: scales.quantity,
-            depth_max: u32::try_from(source.book.depth_max()).unwrap_or(u32::MAX),
+            depth_max: u32::try_from(self.options.depth_max).unwrap_or(u32::MAX),
         }));
     }
 
@@ -306,7 +306,8 @@ impl Connection {
     /// The most levels per side that a book can have complete.
     pub(super) fn levels_kept(&self, source: &Source) -> usize {
         let sent = source.snapshot_levels.unwrap_or(self.snapshot_levels);
-        if self.options.depth_max == 0 { sent } else { sent.min(self.options.depth_max) }
+        let depth_max = source.book.depth_max();
+        if depth_max == 0 { sent } else { sent.min(depth_max) }
     }
 
     pub(super) fn end_when_due<S: Sink>(&mut self, now: u64, sink: &mut S) {

@@ -9,7 +9,7 @@ use crate::book::Book;
 use crate::message::{Depth, Item, ParsedMessage};
 use crate::source::{BufferedUpdate, Source};
 use crate::venue::{Continuity, LastUpdate};
-use protocol::feed::{FeedBookCommitted, FeedEvent, FeedLevelChanged};
+use protocol::feed::{FeedBookCommitted, FeedEvent};
 use protocol::{SECOND_NS, Side};
 
 /// Limits on the applied updates that are kept for one symbol: age and bytes.
@@ -50,15 +50,7 @@ impl SyncContext<'_> {
             (source.recent, source.recent_bytes, source.offered) = Default::default();
         }
         source.book.trim(self.changes);
-        for change in self.changes.iter() {
-            let level = FeedLevelChanged {
-                source: source.id,
-                side: change.side,
-                price: change.price,
-                quantity: change.after,
-            };
-            sink.change(FeedEvent::FeedLevelChanged(level));
-        }
+        self.publish_changes(source, sink);
         self.publish_known_depth(source, sink);
         if !self.changes.is_empty() {
             sink.change(FeedEvent::FeedBookCommitted(FeedBookCommitted {

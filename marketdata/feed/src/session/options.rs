@@ -7,7 +7,7 @@ use crate::idle::IdleTimes;
 /// The options of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SessionOptions {
-    /// The number of levels kept per side; 0 keeps all.
+    /// The number of levels published per side; 0 is all. With `refills`, a small number has a reserve beyond it.
     pub depth_max: usize,
     /// A new snapshot is requested when the part of the book that is known to be complete, counted from the best
     /// price, has fewer levels than this; 0 disables it. See [`Book::known_to`](crate::book::Book::known_to).

@@ -421,7 +421,10 @@ impl SyncContext<'_> {
                 self.connection.define(source, sink);
                 self.publish_book(source, depth, parsed, sink);
             }
-            false => self.publish_changes(source, depth, parsed, sink),
+            false => {
+                self.publish_changes(source, sink);
+                self.commit(source, depth, parsed, sink);
+            }
         }
         let was_dead = source.idle.is_dead;
         source.record_update(
@@ -464,19 +467,15 @@ impl SyncContext<'_> {
     }
 
     #[inline]
-    fn publish_changes<S: Sink>(
-        &mut self,
-        source: &mut Source,
-        depth: &Depth,
-        parsed: &ParsedMessage,
-        sink: &mut S,
-    ) {
+    pub(super) fn publish_changes<S: Sink>(&self, source: &mut Source, sink: &mut S) {
+        if let Some(published) = &mut source.published_levels {
+            return published.publish(source.id, &source.book, sink);
+        }
         for change in self.changes.iter() {
             let LevelChange { side, price, after: quantity, .. } = *change;
             let level = FeedLevelChanged { source: source.id, side, price, quantity };
             sink.change(FeedEvent::FeedLevelChanged(level));
         }
-        self.commit(source, depth, parsed, sink);
     }
 
     fn commit<S: Sink>(
@@ -503,8 +502,15 @@ impl SyncContext<'_> {
         if !self.connection.options.refills {
             return;
         }
-        let [bid, ask] = [Side::Buy, Side::Sell].map(|it| source.book.known_to(it).unwrap_or(0));
-        let levels_max = u32::try_from(self.connection.levels_kept(source)).unwrap_or(u32::MAX);
+        let published = source.published_levels.as_ref();
+        let known_to = |side| match published {
+            Some(published) => published.known_to(&source.book, side),
+            None => source.book.known_to(side),
+        };
+        let [bid, ask] = [Side::Buy, Side::Sell].map(|side| known_to(side).unwrap_or(0));
+        let count_max = published.map_or(usize::MAX, |published| published.count_max);
+        let levels_max = self.connection.levels_kept(source).min(count_max);
+        let levels_max = u32::try_from(levels_max).unwrap_or(u32::MAX);
         let depth = FeedDepthChanged { source: source.id, levels_max, bid, ask };
         if source.published_depth.replace(depth) != Some(depth) {
             sink.change(depth.into());
@@ -577,6 +583,10 @@ pub(super) fn needed(count: Result<u128, ScaleError>) -> Result<u8, ScaleError> 
 fn publish_levels(source: &mut Source, sink: &mut impl Sink) {
     sink.change(FeedEvent::FeedBookReset(FeedBookReset { source: source.id }));
     source.published_depth = None;
+    if let Some(published) = &mut source.published_levels {
+        published.clear();
+        return published.publish(source.id, &source.book, sink);
+    }
     for side in [Side::Buy, Side::Sell] {
         for (price, quantity) in source.book.levels(side) {
             let level = FeedLevelChanged { source: source.id, side, price, quantity };

@@ -2,6 +2,7 @@
 
 mod bitget_rules;
 mod idle;
+mod reserve;
 mod updates;
 
 use feed::adapter::{
