@@ -217,11 +217,12 @@ impl Problems {
         for source in venues.feeds.sources() {
             let (state, definition) = (venues.current(source).state, source.definition());
             if state == FeedState::Synced {
-                let stale = venues.channels(source).filter(|it| it.state == FeedState::Stale);
-                self.warnings
-                    .extend(stale.map(|it| {
-                        format!("feed: {} {}: {}", source.name(), it.channel, it.reason)
-                    }));
+                let broken = venues
+                    .channels(source)
+                    .filter(|channel| matches!(channel.state, FeedState::Stale | FeedState::Down));
+                self.warnings.extend(broken.map(|broken| {
+                    format!("feed: {} {}: {}", source.name(), broken.channel, broken.reason)
+                }));
                 continue;
             }
             let (venue, market) = (definition.venue.as_str(), definition.market.as_str());

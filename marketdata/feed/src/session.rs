@@ -368,6 +368,10 @@ impl Session {
         let is_late = self.connection.measure((&mut self.sources, index), item, now, sink);
         let Some(source) = self.sources.get_mut(index) else { return };
         source.counts.messages += 1;
+        // Bitget begins a subscription with earlier trades, which are `Other`.
+        if matches!(item, Item::Trade(_) | Item::Other { .. }) {
+            source.trades_rejection = None;
+        }
         match item {
             Item::Depth(depth) => {
                 source.counts.depths += 1;
@@ -395,7 +399,7 @@ impl Session {
     }
 
     /// Handles a rejected subscription. If it was for a book, the symbol is down. It is retried rarely,
-    /// because the response is likely to be the same.
+    /// because the response is likely to be the same. Rejected trades are down until another connection has them.
     fn rejected_by_venue<S: Sink>(
         &mut self,
         now: u64,
@@ -407,12 +411,15 @@ impl Session {
         let index = symbol.and_then(|it| self.source_index(now, &it, sink));
         let source = index.and_then(|index| self.sources.get_mut(index));
         sink.note(source.as_ref().map(|it| it.id), Note::Rejected { reason });
-        if let Some(source) = source.filter(|_| is_book) {
-            source.last = None;
-            source.clear_buffer();
-            source.retry_at = Some(now.saturating_add(REJECTED_RETRY_NS));
-            set_state(source, FeedState::Down, reason, sink);
+        let Some(source) = source else { return };
+        if !is_book {
+            source.trades_rejection = Some(reason.to_owned());
+            return;
         }
+        source.last = None;
+        source.clear_buffer();
+        source.retry_at = Some(now.saturating_add(REJECTED_RETRY_NS));
+        set_state(source, FeedState::Down, reason, sink);
     }
 
     fn source_index<S: Sink>(&mut self, now: u64, symbol: &Symbol, sink: &mut S) -> Option<usize> {

@@ -94,6 +94,8 @@ pub struct Source {
     pub(crate) recent: VecDeque<BufferedUpdate>,
     pub(crate) recent_bytes: usize,
     pub(crate) trade: Option<u64>,
+    /// Why the venue has rejected the subscription to its trades.
+    pub(crate) trades_rejection: Option<String>,
     /// The last message of each channel.
     arrivals: [Arrival; FeedChannel::ALL.len()],
     /// Its updates arrive late, or may be held up behind late ones.
@@ -150,6 +152,7 @@ impl Source {
             recent: VecDeque::new(),
             recent_bytes: 0,
             trade: None,
+            trades_rejection: None,
             arrivals: Default::default(),
             is_late: false,
             on_time_ns: 0,

@@ -179,6 +179,7 @@ impl Connection {
         source.last = None;
         source.seen = None;
         source.trade = None;
+        source.trades_rejection = None;
         source.attempts = 0;
         source.overlaps = false;
         source.clear_buffer();

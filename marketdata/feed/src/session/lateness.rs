@@ -123,6 +123,9 @@ impl Connection {
             FeedChannel::Book => (source.state, source.reason()),
             FeedChannel::Mark if !self.has_secondary => return None,
             _ if !self.is_open => (FeedState::Connecting, ""),
+            FeedChannel::Trades if let Some(reason) = &source.trades_rejection => {
+                (FeedState::Down, reason.as_str())
+            }
             _ if is_recent(arrival) && self.is_late(arrival) => (FeedState::Stale, LATE),
             _ if is_recent(arrival) && !source.is_late => (FeedState::Synced, ""),
             _ if !self.has_secondary => match source.state {

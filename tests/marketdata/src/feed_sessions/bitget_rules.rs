@@ -4,7 +4,7 @@ use super::{Harness, bitget};
 use feed::bitget::{Bitget, Channel, Product, Version};
 use feed::session::SessionOptions;
 use protocol::Side;
-use protocol::feed::FeedState;
+use protocol::feed::{FeedChannel, FeedState};
 
 #[test]
 fn only_the_first_update_may_overlap_the_snapshot() {
@@ -129,4 +129,21 @@ fn a_gap_between_trade_ids_is_no_missed_trade() {
     }
     let counts = harness.source().counts();
     assert_eq!((counts.trades, counts.trades_missed), (2, 0));
+}
+
+#[test]
+fn rejected_trades_are_down_until_they_come() {
+    let trades = |harness: &Harness| {
+        let mut channels = harness.session.channels(harness.now);
+        let trades = channels.find(|channel| channel.channel == FeedChannel::Trades).unwrap();
+        (trades.state, trades.reason.to_string())
+    };
+    let argument = r#""arg":{"instType":"spot","topic":"publicTrade","symbol":"BTCUSDT"}"#;
+    let mut harness = Harness::bitget();
+    harness.text(format!(r#"{{"event":"error",{argument},"code":30001,"msg":"no"}}"#));
+    harness.text(bitget("snapshot", 0, 10, 0, "1@99/1@101"));
+    assert_eq!(harness.state(), FeedState::Synced);
+    assert_eq!(trades(&harness), (FeedState::Down, "30001 no".to_owned()));
+    harness.text(format!(r#"{{"action":"snapshot",{argument},"data":[]}}"#));
+    assert_eq!(trades(&harness), (FeedState::Synced, String::new()));
 }
