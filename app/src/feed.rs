@@ -169,7 +169,7 @@ pub fn check(args: Check, signals: &Signals, out: &mut dyn Write) -> Result<u8> 
     let venues = args.venues.into_venues();
     Ok(match feed_tools::check::check(&venues, seconds, &args.out, signals, out)? {
         Verdict::Agrees => 0,
-        Verdict::Differs => 1,
+        Verdict::Unusable | Verdict::Differs => 1,
         Verdict::NotChecked => 3,
     })
 }

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use cli_support::Signals;
 use cli_support::escaped::Escaped;
 use config::local::FeedSettings;
-use feed::adapter::Symbol;
+use feed::adapter::{GENERATED_A, GENERATED_B, Symbol, Venue};
 use feed::session::SessionOptions;
 use feed::shell::clock::now_ns;
 use feed::shell::http::HttpOptions;
@@ -51,7 +51,7 @@ impl Venues {
         if self.names.is_empty() && !self.settings.sources.is_empty() {
             if let Some(symbol) = self.settings.sources.iter().find(|symbol| !symbol.contains(':'))
             {
-                bail!("--symbol {0}: add its venue, as in binance:{0}", Escaped(symbol));
+                bail!("--symbol {}: {}", Escaped(symbol), advice_without_venue(symbol));
             }
             return Venues { names: venues_in(&self.settings.sources), ..self.clone() }.options();
         }
@@ -150,6 +150,17 @@ impl Venues {
     }
 }
 
+fn advice_without_venue(symbol: &str) -> String {
+    let lower = symbol.to_lowercase();
+    if lower == "generated" {
+        format!("name a venue and a symbol, as in {GENERATED_A}:BTCUSDT or {GENERATED_B}:BTCUSDT")
+    } else if VENUE_NAMES.contains(&lower.as_str()) {
+        format!("add a symbol, as in {lower}:BTCUSDT")
+    } else {
+        format!("add its venue, as in binance:{}", Escaped(symbol))
+    }
+}
+
 /// Returns each symbol of this venue once. A source without a venue is of all.
 pub(crate) fn symbols_of(venue: &str, sources: &[String]) -> Vec<String> {
     let mut symbols = Vec::new();
@@ -181,6 +192,16 @@ pub(crate) fn is_symbol(text: &str) -> bool {
         false => !it.is_whitespace() && Escaped(it.encode_utf8(&mut [0; 4])).is_plain(),
     };
     !text.is_empty() && Symbol::new(text).is_ok() && text.chars().all(is_good)
+}
+
+/// Asks the venue for the time of a symbol's newest trade.
+pub fn last_trade_ns(
+    options: &FeedOptions,
+    venue: &dyn Venue,
+    symbol: &str,
+) -> Result<Option<u64>> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    Ok(runtime.block_on(feed::shell::last_trade_ns(options, venue, symbol)))
 }
 
 /// Runs the feed into the listener until a stop signal or the time limit. Returns the listener.

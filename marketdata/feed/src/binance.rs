@@ -280,6 +280,14 @@ impl Venue for Binance {
         (self.market == Market::Spot && symbols.len() > 1).then_some((url, 20))
     }
 
+    fn last_trade_request(&self, symbol: &str) -> Option<(String, u32)> {
+        let (path, weight) = match self.market {
+            Market::Spot => ("/api/v3/aggTrades", 4),
+            Market::UsdM => ("/fapi/v1/aggTrades", 20),
+        };
+        Some((format!("{}{path}?symbol={}&limit=1", self.rest_url, encoded(symbol)), weight))
+    }
+
     fn time_url(&self) -> Option<String> {
         let api = if self.market == Market::Spot { "api/v3" } else { "fapi/v1" };
         Some(format!("{}/{api}/time", self.rest_url))

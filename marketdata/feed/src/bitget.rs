@@ -119,6 +119,14 @@ impl Bitget {
         }
     }
 
+    /// The parameter that a v2 request about futures needs.
+    fn v2_product(&self) -> String {
+        match self.product {
+            Product::Spot => String::new(),
+            _ => format!("&productType={}", self.product_name().to_uppercase()),
+        }
+    }
+
     /// The URL of a v3 request about one symbol.
     fn v3_url(&self, route: &str, symbol: &str) -> Option<String> {
         let rest_url = self.rest_url.as_ref()?;
@@ -232,16 +240,22 @@ impl Venue for Bitget {
             });
         }
         let (rest_url, symbol) = (self.rest_url.as_ref()?, encoded(symbol));
-        let (paths, product) = match self.product {
-            Product::Spot => (["spot/public/symbols", "spot/market/tickers"], String::new()),
-            _ => (
-                ["mix/market/contracts", "mix/market/ticker"],
-                format!("&productType={}", self.product_name().to_uppercase()),
-            ),
+        let paths = match self.product {
+            Product::Spot => ["spot/public/symbols", "spot/market/tickers"],
+            _ => ["mix/market/contracts", "mix/market/ticker"],
         };
+        let product = self.v2_product();
         let [description, last_price] =
             paths.map(|path| (format!("{rest_url}/api/v2/{path}?symbol={symbol}{product}"), 1));
         Some(MetadataRequests { description, last_price })
+    }
+
+    fn last_trade_request(&self, symbol: &str) -> Option<(String, u32)> {
+        if self.version == Version::V3 {
+            return Some((format!("{}&limit=1", self.v3_url("fills", symbol)?), 1));
+        }
+        let path = format!("{}/api/v2/{}/market/fills", self.rest_url.as_ref()?, self.market());
+        Some((format!("{path}?symbol={}{}&limit=1", encoded(symbol), self.v2_product()), 1))
     }
 
     fn time_url(&self) -> Option<String> {
@@ -262,10 +276,7 @@ impl Venue for Bitget {
         }
         let (rest_url, symbol) = (self.rest_url.as_ref()?, encoded(symbol));
         let (granularity, rows_max) = candles::of_bitget(interval, self.product == Product::Spot)?;
-        let product = match self.product {
-            Product::Spot => String::new(),
-            _ => format!("&productType={}", self.product_name().to_uppercase()),
-        };
+        let product = self.v2_product();
         let path = format!("/api/v2/{}/market/candles", self.market());
         let query = format!("symbol={symbol}{product}&granularity={granularity}&limit={rows_max}");
         Some(CandleRequest { url: format!("{rest_url}{path}?{query}"), weight: 1, rows_max })
@@ -387,6 +398,10 @@ impl<'a> Message<'a> {
                 self.books(symbol, is_snapshot, parsed)
             }
             Some(b"trade" | b"publicTrade") => {
+                let has_trade = parsed.items.iter().any(|item| matches!(item, Item::Trade(_)));
+                if !is_snapshot && !has_trade && !parsed.items.is_empty() {
+                    return Err("no trade");
+                }
                 // The channel's first message contains historical trades.
                 parsed.items.retain(|item| matches!(item, Item::Trade(_)) && !is_snapshot);
                 for item in &mut parsed.items {

@@ -200,7 +200,17 @@ pub fn last_price(body: &[u8]) -> Result<(String, u128), String> {
 /// Returns the time of either venue's clock, in nanoseconds.
 pub fn server_time(body: &[u8]) -> Option<u64> {
     let response: Value = serde_json::from_slice(body).ok()?;
-    let time = response.get("serverTime").or(response.pointer("/data/serverTime"))?;
+    time_ns(response.get("serverTime").or(response.pointer("/data/serverTime"))?)
+}
+
+/// Returns the time of the newest trade in either venue's list, in nanoseconds.
+pub(crate) fn last_trade_time(body: &[u8]) -> Option<u64> {
+    let response: Value = serde_json::from_slice(body).ok()?;
+    let trades = response.get("data").unwrap_or(&response).as_array()?;
+    trades.iter().filter_map(|trade| time_ns(trade.get("T").or(trade.get("ts"))?)).max()
+}
+
+fn time_ns(time: &Value) -> Option<u64> {
     time.as_u64().or_else(|| time.as_str()?.parse().ok())?.checked_mul(protocol::MILLISECOND_NS)
 }
 

@@ -71,6 +71,9 @@ pub trait Venue: fmt::Debug + Send + Sync {
         None
     }
 
+    /// Returns the URL and the weight of the request for a symbol's newest trade.
+    fn last_trade_request(&self, symbol: &str) -> Option<(String, u32)>;
+
     /// Returns the URL of the venue's clock, which weighs 1.
     fn time_url(&self) -> Option<String> {
         None

@@ -1,6 +1,8 @@
 """`outcry feed check` against the mock venue."""
 
 import gzip
+import itertools
+import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
@@ -8,26 +10,26 @@ from decimal import Decimal
 import pytest
 from support.commands import background, client_environment
 from support.exchange import reserved_port
-from support.mock_venue import VENUES
+from support.mock_venue import VENUES, mock_venue
 from support.wait import until
 
 
-def check(binary, folder, urls, venues, meanwhile=lambda: None):
-    """Returns the exit status, and the line of each venue."""
-    command = [binary, "feed", "check", "--seconds=3", "--out", folder]
+def check(binary, folder, urls, venues, meanwhile=lambda: None, options=()):
+    """Returns the exit status, the line of each venue, and the rest of the output."""
+    command = [binary, "feed", "check", "--seconds=3", "--out", folder, *options]
     for venue in venues:
         command += [f"--symbol={venue}:BTCUSDT", f"--ws-url={venue}={urls[0]}", f"--rest-url={venue}={urls[1]}"]
     with background(command, stdout=subprocess.PIPE, env=client_environment()) as process:
         meanwhile()
         lines = process.communicate()[0].decode().splitlines()
-    assert [line.split()[0] for line in lines[:-1]] == [f"{venue}:BTCUSDT" for venue in venues]
-    return process.returncode, lines[:-1]
+    assert [line.split()[0] for line in lines[: len(venues)]] == [f"{venue}:BTCUSDT" for venue in venues]
+    return process.returncode, lines[: len(venues)], "\n".join(lines[len(venues) :])
 
 
 def test_correct_books_agree_and_their_messages_are_kept(binary, venue, tmp_path):
-    with venue.trading():
-        status, lines = check(binary, tmp_path, venue.urls, VENUES)
-    assert status == 0
+    with venue.trading(has_trades=True):
+        status, lines, rest = check(binary, tmp_path, venue.urls, VENUES)
+    assert status == 0 and "bug" not in rest
     assert all(" agrees " in line and "in 60 levels" in line for line in lines), lines
     assert b"depthUpdate" in gzip.decompress((tmp_path / "followed.gz").read_bytes())
     assert b"lastUpdateId" in gzip.decompress((tmp_path / "fresh-3.gz").read_bytes())
@@ -47,8 +49,8 @@ def test_a_wrong_level_fails(binary, venue, tmp_path, price, difference):
             venue.asks[Decimal(price)] = "7"
 
     with venue.trading():
-        status, lines = check(binary, tmp_path, venue.urls, ["binance", "bitget"], change_without_an_update)
-    assert status == 1
+        status, lines, rest = check(binary, tmp_path, venue.urls, ["binance", "bitget"], change_without_an_update)
+    assert status == 1 and "bug report" in rest
     assert all("DIFFERS" in line and line.endswith(difference) for line in lines), lines
 
 
@@ -57,6 +59,100 @@ def test_a_venue_that_is_unreachable_or_sends_no_update_never_passes(binary, ven
         closed = f"ws://127.0.0.1:{port}", f"http://127.0.0.1:{port}"
         with ThreadPoolExecutor() as pool:
             runs = [(tmp_path / "closed", closed), (tmp_path / "quiet", venue.urls)]
-            for status, lines in pool.map(lambda run: check(binary, *run, ["binance", "bitget"]), runs):
+            for status, lines, _ in pool.map(lambda run: check(binary, *run, ["binance", "bitget"]), runs):
                 assert status == 3
                 assert all("NOT CHECKED" in line for line in lines), lines
+
+
+def test_a_quiet_market_passes(binary, venue, tmp_path):
+    """Its last trade was before the check, and its book changes only once."""
+
+    def change_once():
+        until(lambda: any(subscriber.channels for subscriber in venue.subscribers) and venue.weight >= 50, "the books")
+        venue.update({100: "3"})
+
+    venue.trade()
+    status, lines, _ = check(binary, tmp_path, venue.urls, ["binance", "bitget"], change_once)
+    assert status == 0 and all(line.endswith("no trade came") for line in lines), lines
+
+
+def test_a_channel_of_snapshots_is_checked(binary, venue, tmp_path):
+    with venue.trading():
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], options=["--bitget-channel=books5"])
+    assert status == 0 and "in 10 levels" in lines[0], lines
+
+
+def altered(pattern, change, keeps=lambda count: False):
+    """Changes the messages that match, except those whose number it keeps."""
+    counter = itertools.count()
+    return lambda text: change(text) if re.search(pattern, text) and not keeps(next(counter)) else text
+
+
+def dropped(pattern, keeps=lambda count: False):
+    return altered(pattern, lambda text: None, keeps)
+
+
+def with_price(price):
+    return lambda text: re.sub(r'"(p|price)": "[\d.]+"', rf'"\1": {price}', text)
+
+
+TRADE = 'aggTrade|"trade"'
+REJECTION = '{"event":"error","code":30001,"msg":"no such channel:trade,instId:BTCUSDT"}'
+BROKEN_FEEDS = [
+    (["binance-usdm"], dropped("markPrice"), "mark: "),
+    (["binance-usdm"], dropped("markPrice", keeps=lambda count: count < 30), "mark: "),
+    (["binance-usdm"], altered("markPrice", with_price('"0"')), "are zero or far from the book"),
+    (VENUES, dropped(TRADE), "its stream has not sent"),
+    (["binance"], dropped('"a": \\d*[02468],'), "their ids have"),
+    (VENUES, altered(TRADE, with_price('"10000"')), "are zero or far from the book"),
+    (VENUES, altered(TRADE, with_price("null")), "unreadable"),
+    (["bitget"], altered(TRADE, lambda text: REJECTION), "down: 30001 no such channel"),
+]
+
+
+def test_a_feed_with_broken_trades_or_marks_is_unusable(binary, tmp_path):
+    def run(number):
+        venues, alter, expected = BROKEN_FEEDS[number]
+        with mock_venue() as venue, venue.trading(has_trades=True):
+            venue.alter = alter
+            status, lines, _ = check(binary, tmp_path / str(number), venue.urls, venues)
+        assert status == 1 and all("UNUSABLE" in line and expected in line for line in lines), (number, lines)
+
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(run, range(len(BROKEN_FEEDS))))
+
+
+def test_a_book_whose_updates_stop_after_a_comparison_is_unusable(binary, venue, tmp_path):
+    def silence_the_followed_feed():
+        followed = until(lambda: [subscriber for subscriber in venue.subscribers if subscriber.channels], "a book")[0]
+        until((tmp_path / "fresh-2.gz").exists, "the first comparison")
+        followed.is_silent = True
+
+    with venue.trading():
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], silence_the_followed_feed)
+    assert status == 1 and "its updates have stopped" in lines[0], lines
+
+
+def test_a_late_book_is_unusable(binary, venue, tmp_path):
+    venue.delay_of_new = 3
+    with venue.trading():
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["binance"])
+    assert status == 1 and "book: usable for" in lines[0] and "late" in lines[0], lines
+
+
+def test_a_blocked_country_gets_the_whole_advice(binary, venue, tmp_path):
+    venue.failing_path, venue.failing_status = "depth", 451
+    status, _, rest = check(binary, tmp_path, venue.urls, ["binance-usdm"])
+    assert status == 3 and "or set feed.proxy or --proxy" in rest, rest
+
+
+def test_a_failed_snapshot_request_gets_its_whole_error(binary, venue, tmp_path):
+    with reserved_port() as port:
+        status, _, rest = check(binary, tmp_path, (venue.urls[0], f"http://127.0.0.1:{port}"), ["binance"])
+    assert status == 3 and f"snapshots: no connection to 127.0.0.1:{port}" in rest, rest
+
+
+@pytest.mark.parametrize(("symbol", "advice"), [("generated", "generated-a:BTCUSDT"), ("bitget", "bitget:BTCUSDT")])
+def test_a_venue_in_place_of_a_book_gets_an_example(binary, tmp_path, symbol, advice):
+    done = subprocess.run([binary, "feed", "check", "--symbol", symbol], cwd=tmp_path, capture_output=True, check=False)
+    assert done.returncode != 0 and advice in done.stderr.decode()

@@ -5,7 +5,7 @@ import json
 import queue
 import threading
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
@@ -21,17 +21,19 @@ DEPTH_WEIGHTS = {100: 5, 500: 25, 1000: 50, 5000: 250, 7500: 500}
 class Subscriber:
     """A WebSocket. Its messages are sent `delay` seconds late, or with `is_silent` not at all."""
 
-    def __init__(self, socket: ServerConnection, delay: float) -> None:
+    def __init__(self, socket: ServerConnection, delay: float, alter: Callable[[str], str | None]) -> None:
         assert socket.request is not None
         self.socket, self.path, self.delay, self.is_silent = socket, socket.request.path, delay, False
+        self._alter = alter
         self.streams = dict(parse_qsl(urlsplit(self.path).query)).get("streams", "").split("/")
         self.channels: list[dict[str, str]] = []
+        self.trade_channels: list[dict[str, str]] = []
         self._unsent: queue.SimpleQueue[tuple[float, str]] = queue.SimpleQueue()
         threading.Thread(target=self._write, daemon=True).start()
 
     def send(self, text: str) -> None:
-        if not self.is_silent:
-            self._unsent.put((time.monotonic() + self.delay, text))
+        if not self.is_silent and (altered := self._alter(text)) is not None:
+            self._unsent.put((time.monotonic() + self.delay, altered))
 
     def _write(self) -> None:
         with contextlib.suppress(ConnectionClosed):
@@ -55,6 +57,10 @@ class MockVenue:
         self.snapshot: Any = None
         self.paths: set[str] = set()
         self.failing_path: str | None = None
+        self.failing_status = 404
+        # It can change each message of a stream, or drop it with None.
+        self.alter: Callable[[str], str | None] = lambda text: text
+        self.trade_times: list[int] = []
         self.subscribers: list[Subscriber] = []
         self.lock = threading.RLock()
 
@@ -82,6 +88,17 @@ class MockVenue:
                     self._send_book(subscriber, channel, "update", bids=sides[0], asks=sides[1], pseq=last - 1)
             return last
 
+    def trade(self) -> None:
+        """Sends a trade at the best bid. The book stays as it is."""
+        with self.lock:
+            self.trade_times.append(now := self.now())
+            number, price = len(self.trade_times), str(max(self.bids))
+            self.publish("aggTrade", e="aggTrade", a=number, p=price, q="1", m=True, T=now)
+            data = [{"ts": str(now), "price": price, "size": "1", "side": "sell", "tradeId": str(number)}]
+            for subscriber in self.subscribers:
+                for channel in subscriber.trade_channels:
+                    subscriber.send(json.dumps({"action": "update", "arg": channel, "data": data}))
+
     def move(self, by: int) -> None:
         with self.lock:
             sides = self.bids, self.asks
@@ -95,7 +112,7 @@ class MockVenue:
                 subscriber.send(json.dumps({"stream": stream, "data": data}))
 
     @contextlib.contextmanager
-    def trading(self, interval: float = 0.05) -> Iterator[None]:
+    def trading(self, interval: float = 0.05, has_trades: bool = False) -> Iterator[None]:
         """Meanwhile the quantity at the best bid changes all the time, and marks are sent."""
         stopped = threading.Event()
 
@@ -105,6 +122,8 @@ class MockVenue:
                     best = str(max(self.bids))
                     self.update({best: str(10 + self.update_id % 5)})
                     self.publish("markPrice", e="markPriceUpdate", p=best, i=best, r="0", T=0)
+                    if has_trades:
+                        self.trade()
 
         thread = threading.Thread(target=run, daemon=True)
         thread.start()
@@ -119,6 +138,8 @@ class MockVenue:
         return {name: [[str(price), it] for price, it in side[:limit]] for name, side in sides.items()}
 
     def _send_book(self, subscriber: Subscriber, channel: dict[str, str], action: str, **fields: Any) -> None:
+        if "books5" in channel.values():
+            action, fields = "snapshot", dict(self._levels(5))
         data = [fields | {"seq": self.update_id, "ts": str(self.now())}]
         subscriber.send(json.dumps({"action": action, "arg": channel, "data": data, "ts": self.now()}))
 
@@ -145,6 +166,10 @@ class MockVenue:
                 return 20, {"rateLimits": [], "exchangeFilters": [], "symbols": described}
             case "price":
                 return 2, {"symbol": symbol, "price": str(max(self.bids))}
+            case "aggTrades" if self.trade_times:
+                return 4, [{"T": self.trade_times[-1]}]
+            case "fills":
+                return 0, {"data": [{"ts": str(time_ms)} for time_ms in self.trade_times[-1:]]}
             case "time":
                 return 1, {"serverTime": self.now()}
             case "symbols":
@@ -168,20 +193,21 @@ class MockVenue:
         url = urlsplit(request.path)
         self.paths.add(url.path)
         if self.failing_path and self.failing_path in url.path:
-            return socket.respond(404, "")
+            return socket.respond(self.failing_status, "")
         with self.lock:
             weight, body = self._rest(url.path, dict(parse_qsl(url.query)))
             self.weight += weight
         return socket.respond(200, json.dumps(body))
 
     def handle_socket(self, socket: ServerConnection) -> None:
-        subscriber = Subscriber(socket, self.delay_of_new)
+        subscriber = Subscriber(socket, self.delay_of_new, lambda text: self.alter(text))
         self.subscribers.append(subscriber)
         with contextlib.suppress(ConnectionClosed):
             for text in socket:
                 request = {"args": []} if text == "ping" else json.loads(text)
                 socket.send("pong")
-                for channel in (it for it in request["args"] if "books" in it.values()):
+                subscriber.trade_channels += [channel for channel in request["args"] if "trade" in channel.values()]
+                for channel in (it for it in request["args"] if {"books", "books5"} & {*it.values()}):
                     with self.lock:
                         subscriber.channels = [it for it in subscriber.channels if it != channel]
                         if request["op"] == "subscribe":

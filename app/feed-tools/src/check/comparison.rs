@@ -8,6 +8,8 @@ use marketdata::{FeedBook, FeedSource, LevelBook};
 use protocol::feed::FeedState;
 use protocol::{FeedEvent, Side};
 
+use super::usability::Usability;
+
 /// One feed may be this many updates ahead of the other.
 const KEPT_UPDATES_MAX: usize = 64;
 
@@ -16,6 +18,7 @@ const KEPT_UPDATES_MAX: usize = 64;
 pub enum Verdict {
     Agrees,
     NotChecked,
+    Unusable,
     Differs,
 }
 
@@ -24,6 +27,7 @@ impl Verdict {
         match self {
             Verdict::Agrees => "agrees",
             Verdict::NotChecked => "NOT CHECKED",
+            Verdict::Unusable => "UNUSABLE",
             Verdict::Differs => "DIFFERS",
         }
     }
@@ -46,13 +50,18 @@ pub(super) struct Comparison {
     pub(super) name: String,
     /// During a round, the books of each [`Role`] by update, until both have the same update.
     round: Option<[BTreeMap<u64, KeptBook>; 2]>,
-    /// The updates that the followed book has had since its snapshot. `None` without a snapshot.
-    updates: Option<u64>,
+    pub(super) usability: Usability,
+    /// The id of the followed book's last update. `None` before its first snapshot.
+    update: Option<u64>,
+    /// Whether its stream has changed it. Until then a comparison is one of two snapshots, which proves nothing.
+    has_followed: bool,
     snapshots: u64,
     agreed: u32,
     /// The fewest levels that a comparison has covered.
     levels_min: Option<usize>,
     difference: Option<String>,
+    /// How the venue's book differed after the followed one had got no update for a whole round.
+    missed_change: Option<String>,
     /// The last reason why a feed was out of sync.
     problem: Option<String>,
 }
@@ -66,8 +75,17 @@ impl Comparison {
         self.round = Some(Default::default());
     }
 
-    pub(super) fn end_round(&mut self) {
-        self.round = None;
+    /// Ends a round in which the books never had the same update: the market is quiet, or the stream has stopped.
+    pub(super) fn time_out(&mut self) {
+        let Some([mut followed, mut fresh]) = self.round.take() else { return };
+        let Some((_, followed)) = followed.pop_last() else { return };
+        let Some((_, fresh)) = fresh.pop_first() else { return };
+        if followed.book.update < fresh.book.update {
+            match compare(&followed, &fresh) {
+                Ok(levels) => self.agree(levels),
+                Err(difference) => self.missed_change = Some(difference),
+            }
+        }
     }
 
     pub(super) fn is_in_round(&self) -> bool {
@@ -87,28 +105,38 @@ impl Comparison {
                     self.difference.get_or_insert_with(|| reason.to_owned());
                 }
             }
-            FeedEvent::FeedBookReset(_) if role == Role::Followed => {
-                self.updates = None;
-                self.snapshots += 1;
-            }
-            FeedEvent::FeedBookCommitted(_) => {
+            FeedEvent::FeedBookReset(_) if role == Role::Followed => self.snapshots += 1,
+            FeedEvent::FeedBookCommitted(committed) => {
                 if role == Role::Followed {
-                    self.updates = Some(self.updates.map_or(0, |count| count + 1));
+                    // A channel of snapshots changes a book just as updates do.
+                    let has_changed =
+                        self.update.replace(committed.update) != Some(committed.update);
+                    self.has_followed |= has_changed && has_book(source);
                 }
-                // Comparing one snapshot with another proves nothing.
-                let has_followed = role == Role::Fresh || self.updates > Some(0);
-                if let Some(book) = source.book().filter(|book| has_followed && book.update != 0) {
-                    self.offer(role, book, source.scales());
-                }
+                self.offer(role, source);
             }
             _ => {}
         }
     }
 
-    fn offer(&mut self, role: Role, book: &FeedBook, scales: (u8, u8)) {
+    /// Call it from time to time.
+    pub(super) fn tick(&mut self, role: Role, source: &FeedSource) {
+        let has_reason = source.status().is_some_and(|status| !status.reason.is_empty());
+        let is_unreachable =
+            role == Role::Followed && source.state() == FeedState::Connecting && has_reason;
+        if is_unreachable || source.state() == FeedState::Down {
+            self.round = None;
+        } else if role == Role::Followed && has_book(source) {
+            // A quiet book may get no update during the round.
+            self.offer(role, source);
+        }
+    }
+
+    fn offer(&mut self, role: Role, source: &FeedSource) {
         let Some(round) = &mut self.round else { return };
+        let Some(book) = source.book().filter(|book| book.update != 0) else { return };
         let kept = &mut round[role as usize];
-        kept.insert(book.update, KeptBook { book: book.clone(), scales });
+        kept.insert(book.update, KeptBook { book: book.clone(), scales: source.scales() });
         if kept.len() > KEPT_UPDATES_MAX {
             kept.pop_first();
         }
@@ -117,37 +145,60 @@ impl Comparison {
             return;
         };
         match compare(followed, fresh) {
-            Ok(0) => {}
-            Ok(levels) => {
-                self.agreed += 1;
-                self.levels_min = Some(levels.min(self.levels_min.unwrap_or(levels)));
-            }
+            Ok(_) if !self.has_followed => return,
+            Ok(levels) => self.agree(levels),
             Err(difference) => {
                 self.difference.get_or_insert(format!("at update {}, {difference}", book.update));
             }
         }
-        self.end_round();
+        self.round = None;
+    }
+
+    fn agree(&mut self, levels: usize) {
+        if self.has_followed && levels > 0 {
+            self.agreed += 1;
+            self.levels_min = Some(levels.min(self.levels_min.unwrap_or(levels)));
+        }
     }
 
     pub(super) fn verdict(&self) -> (Verdict, String) {
         if let Some(difference) = &self.difference {
             return (Verdict::Differs, difference.clone());
         }
+        let mut faults = self.usability.faults();
+        if let Some(difference) = &self.missed_change {
+            faults.push(format!("book: its updates have stopped, and {difference}"));
+        }
+        if self.update.is_some() && !faults.is_empty() {
+            return (Verdict::Unusable, faults.join("; "));
+        }
         let Some(levels) = self.levels_min else {
-            let reason = match (&self.problem, self.updates) {
+            let reason = match (&self.problem, self.update) {
                 (Some(problem), _) => problem,
                 (None, None) => "the venue has sent no book",
-                (None, Some(0)) => "no update has followed the snapshot",
+                (None, Some(_)) if !self.has_followed => {
+                    "no update has followed the snapshot: check for longer, or a busier symbol"
+                }
                 (None, Some(_)) => "no fresh snapshot could be compared at the same update",
             };
             return (Verdict::NotChecked, reason.to_owned());
         };
+        if let Some(awaited) = self.usability.awaited() {
+            return (Verdict::Unusable, awaited);
+        }
         let mut details = format!("with {} snapshots, in {levels} levels or more", self.agreed);
         if let (2.., Some(problem)) = (self.snapshots, &self.problem) {
             details += &format!("; it needed {} snapshots itself ({problem})", self.snapshots);
         }
+        if !self.usability.has_trades() {
+            details += "; no trade came";
+        }
         (Verdict::Agrees, details)
     }
+}
+
+fn has_book(source: &FeedSource) -> bool {
+    matches!(source.state(), FeedState::Synced | FeedState::Stale)
 }
 
 /// Returns the number of levels that both books know, or the first difference.

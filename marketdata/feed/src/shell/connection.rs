@@ -367,7 +367,12 @@ impl Driver {
                 }
             }
             Ok(_) => self.input(now, Input::Response { id: *id, status, retry_after_s, body }),
-            Err(reason) => self.input(now, Input::Failed { id: *id, reason }),
+            Err(reason) => {
+                // A status keeps only the first 64 bytes, and the advice is at the end.
+                let ConnectionParts { venue, market, .. } = &self.parts;
+                self.out.notes.push((None, format!("{venue} {market}, snapshots: {reason}")));
+                self.input(now, Input::Failed { id: *id, reason });
+            }
         }
         Ok(())
     }

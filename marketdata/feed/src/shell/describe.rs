@@ -17,7 +17,7 @@ use super::net::Net;
 use super::options::{FeedOptions, Market};
 use super::record::RecordingLine;
 use super::rest::{BlockedHosts, RestClient};
-use crate::description::{Catalog, Description, last_price};
+use crate::description::{Catalog, Description, last_price, last_trade_time};
 use crate::update::Listing;
 use crate::venue::{MetadataRequests, Venue, regional_advice};
 
@@ -94,6 +94,12 @@ pub async fn watch_descriptions(
     }))
     .await;
     Ok(())
+}
+
+/// Returns the venue's time of a symbol's newest trade, or `None` if the venue names none.
+pub async fn last_trade_ns(options: &FeedOptions, venue: &dyn Venue, symbol: &str) -> Option<u64> {
+    let client = MetadataClient::new(venue, &Net::new(&options.net).ok()?, options);
+    last_trade_time(&client.get(&venue.last_trade_request(symbol)?).await.ok()?)
 }
 
 /// Passes the descriptions to the listener as they arrive. Failed requests are ignored.

@@ -56,7 +56,7 @@ use crate::message::Symbol;
 use crate::session::Session;
 use backoff::Backoff;
 use connection::ConnectionParts;
-pub use describe::{listings, watch_descriptions};
+pub use describe::{last_trade_ns, listings, watch_descriptions};
 pub use error::Error;
 use listener::SharedListener;
 pub use listener::{Failure, Listener};
