@@ -18,8 +18,8 @@ from support.wait import until
 def balancer_of_the_manual(urls: Sequence[str]) -> str:
     """The manual's configuration for three nodes at these addresses."""
     text = block("docs/operate/cluster.md", "nginx")
-    text, count = re.subn(r"10\.0\.0\.(\d):8080", lambda found: urls[int(found[1]) - 1].removeprefix("http://"), text)
-    assert count == text.count("max_fails") == len(urls)
+    text = re.sub(r"10\.0\.0\.(\d):8080", lambda found: urls[int(found[1]) - 1].removeprefix("http://"), text)
+    assert "10.0.0." not in text and text.count("max_fails") == len(urls)
     return text
 
 
