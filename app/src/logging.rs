@@ -11,11 +11,15 @@
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt::{self, Write as _};
+use std::fs::File;
 use std::io::{self, Write as _, stderr, stdout};
+use std::os::fd::AsFd;
 use std::panic::PanicHookInfo;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use cli_support::progress_line::{start_queue, write_above};
+use cli_support::log_queue::{LogQueue, write_blocking};
+use cli_support::progress_line::{self, start_queue, write_above};
 use config::LogFormat;
 use inspect::point_in_time::utc;
 use protocol::Stamp;
@@ -51,6 +55,8 @@ const OWN_CRATES: &[&str] = &[
 
 static IS_JSON: AtomicBool = AtomicBool::new(false);
 static HIDES_INFO: AtomicBool = AtomicBool::new(false);
+/// The banner's lines on their way to standard output. `None` if they are written directly.
+static BANNER_QUEUE: OnceLock<Option<&LogQueue>> = OnceLock::new();
 
 /// Starts logging. Call it once, at the start of the process; later calls have no effect.
 pub fn init() {
@@ -79,7 +85,7 @@ pub fn init() {
 /// For a server: from now on no thread waits for the reader of standard error. A file has no reader, and is still
 /// written directly, so that a kill loses no line.
 pub fn stop_waiting_for_reader() -> io::Result<()> {
-    if fstat(stderr()).is_ok_and(|file| FileType::from_raw_mode(file.st_mode).is_file()) {
+    if is_file(stderr()) {
         return Ok(());
     }
     start_queue(|count| {
@@ -90,6 +96,18 @@ pub fn stop_waiting_for_reader() -> io::Result<()> {
     // The usual hook writes directly, and a process that blocks there would never abort.
     std::panic::set_hook(Box::new(print_panic));
     Ok(())
+}
+
+fn is_file(output: impl AsFd) -> bool {
+    fstat(output).is_ok_and(|file| FileType::from_raw_mode(file.st_mode).is_file())
+}
+
+/// Gives the readers a moment to take the queued lines. Call it before the process exits.
+pub fn flush() {
+    if let Some(Some(queue)) = BANNER_QUEUE.get() {
+        queue.flush();
+    }
+    progress_line::flush();
 }
 
 fn print_panic(panic: &PanicHookInfo<'_>) {
@@ -137,10 +155,24 @@ pub const SLOW_BUILD_NOTICE: Option<&str> = if cfg!(debug_assertions) {
 
 pub(crate) fn print_banner(line: fmt::Arguments<'_>) {
     let line = format!("{line}\n");
-    match format() {
-        LogFormat::Text => write_above(line.as_bytes()),
-        LogFormat::Json => drop(stdout().write_all(line.as_bytes())),
+    if format() == LogFormat::Text {
+        return write_above(line.as_bytes());
     }
+    match BANNER_QUEUE.get_or_init(start_banner_queue) {
+        Some(queue) => queue.push(line.as_bytes()),
+        None => drop(stdout().write_all(line.as_bytes())),
+    }
+}
+
+/// A server must not wait for the reader of standard output either.
+fn start_banner_queue() -> Option<&'static LogQueue> {
+    if is_file(stdout()) {
+        return None;
+    }
+    // A write through `stdout()` would hold a lock that the end of the command needs.
+    let out = File::from(stdout().as_fd().try_clone_to_owned().ok()?);
+    let write = move |line: &[u8]| drop(write_blocking(&mut &out, line));
+    LogQueue::start(write, |count| format!("{count} lines were dropped\n")).ok()
 }
 
 /// Parses the value of `RUST_LOG`.

@@ -57,7 +57,7 @@ fn main() -> ExitCode {
             ExitCode::from(fail(if runs_bot { BAD_INPUT } else { code_of(&error) }, &error))
         }
     };
-    progress_line::flush();
+    logging::flush();
     status
 }
 

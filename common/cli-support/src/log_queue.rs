@@ -2,7 +2,7 @@
 //! paused, then blocks only the thread that writes the queue.
 
 use std::collections::VecDeque;
-use std::io;
+use std::io::{self, ErrorKind, Write};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
@@ -11,6 +11,7 @@ use std::time::Duration;
 pub const QUEUE_BYTES_MAX: usize = 1 << 20;
 /// A process that ends waits this long for a reader.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
+const FULL_PIPE_RETRY_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
 pub struct LogQueue {
@@ -84,6 +85,23 @@ impl LogQueue {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Like `write_all`, but it also waits for a full pipe that another process has made non-blocking.
+pub fn write_blocking(out: &mut impl Write, mut bytes: &[u8]) -> io::Result<()> {
+    while !bytes.is_empty() {
+        match out.write(bytes) {
+            Ok(0) => return Err(ErrorKind::WriteZero.into()),
+            Ok(written) => bytes = &bytes[written..],
+            Err(error)
+                if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) =>
+            {
+                thread::sleep(FULL_PIPE_RETRY_INTERVAL);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -1,13 +1,13 @@
 //! The progress display on standard error. A terminal gets one line that is overwritten, and a file or pipe
 //! gets a new line from time to time. Write errors are ignored, because standard error may be closed.
 
-use std::io::{Write, stderr};
+use std::io::stderr;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-use crate::log_queue::LogQueue;
+use crate::log_queue::{LogQueue, write_blocking};
 
 static QUEUE: OnceLock<&LogQueue> = OnceLock::new();
 
@@ -93,7 +93,7 @@ pub fn flush() {
 }
 
 fn write_now(lines: &[u8]) {
-    let write = || stderr().write_all(lines);
+    let write = || write_blocking(&mut stderr().lock(), lines);
     let _ = visible_line().as_ref().map_or_else(write, |line| line.suspend(write));
 }
 
