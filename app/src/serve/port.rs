@@ -99,6 +99,13 @@ pub(super) fn during<T>(port: Option<&Port>, step: &'static str, run: impl FnOnc
     }
 }
 
+/// Replaces the step that [`during`] shows.
+pub(super) fn set_step(port: Option<&Port>, step: &'static str) {
+    if let Some(port) = port {
+        port.fallback.set_step(step);
+    }
+}
+
 impl Drop for FallbackThread {
     fn drop(&mut self) {
         drop(self.started.take());

@@ -16,7 +16,7 @@ use tracing::{error, info, warn};
 
 use super::early::EarlyViews;
 use super::planning::StartupPlan;
-use super::port::{Port, during};
+use super::port::{Port, during, set_step};
 use super::producers::Producers;
 use super::run_state::{Restart, RunState};
 use super::start::Startup;
@@ -57,7 +57,9 @@ impl Startup<'_> {
         if let (Some(links), Some(Restart::LogGap(gap))) = (&mut links, restart) {
             info!("the log ends before those of the others begin: a snapshot is fetched");
             let fetching = "starting: a snapshot is fetched from another node";
-            during(port, fetching, || links.receive_snapshot(gap, &options, may_wait))?;
+            let waiting = "starting: the disk is full, so a fetched snapshot cannot be saved; free some space";
+            let show = |is_disk_full| set_step(port, if is_disk_full { waiting } else { fetching });
+            during(port, fetching, || links.receive_snapshot(gap, &options, may_wait, show))?;
         }
         remove_leftovers(&options);
         // A stop during a recovery ends the process, which an embedded exchange must not do.

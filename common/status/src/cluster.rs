@@ -151,12 +151,14 @@ impl ClusterState {
 
     /// Returns advice for the operator while there is no leader.
     pub fn next_step(&self) -> String {
-        let nodes = |is_meant: fn(&MemberState) -> bool| {
+        let nodes = |is_meant: &dyn Fn(&MemberState) -> bool| {
             let meant = self.members.iter().filter(|it| is_meant(it));
             meant.map(|it| it.node.to_string()).collect::<Vec<_>>().join(" and ")
         };
-        let (away, voteless) =
-            (nodes(|it| !it.is_linked), nodes(|it| it.is_linked && !it.has_vote));
+        let away = nodes(&|member| !member.is_linked);
+        // A node that has lost its vote may have lost the list of voters too, so it speaks only for itself.
+        let is_known = |member: &MemberState| self.has_vote || member.node == self.node;
+        let voteless = nodes(&|member| member.is_linked && !member.has_vote && is_known(member));
         // The others may follow a leader that this node cannot link to.
         let rejected = self.members.iter().find_map(|it| Some((it.node, it.rejection?)));
         if let Some((node, reason)) = rejected.filter(|_| self.has_majority_of_votes()) {

@@ -60,6 +60,11 @@ impl Fallback {
         outcome
     }
 
+    /// Replaces the step that [`Fallback::during`] shows.
+    pub fn set_step(&self, step: &'static str) {
+        self.0.lock().step = Some(step);
+    }
+
     /// Called once the node runs. Its state is then shown, and the cluster's admin routes work.
     pub fn set_host(&self, options: Options, host: Arc<Host>) {
         let mut known = self.0.lock();

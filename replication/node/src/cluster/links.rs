@@ -98,12 +98,14 @@ impl Links {
     }
 
     /// Downloads another node's snapshot, for a log that ends before those of the others begin. The next
-    /// [`crate::Node::open_linked`] starts from it. An error of `may_wait` ends the wait.
+    /// [`crate::Node::open_linked`] starts from it. An error of `may_wait` ends the wait. `on_disk_full` is told when
+    /// a wait for space begins and ends.
     pub fn receive_snapshot(
         &mut self,
         gap: LogGap,
         options: &NodeOptions,
         mut may_wait: impl FnMut() -> Result<()>,
+        on_disk_full: impl Fn(bool),
     ) -> Result<()> {
         let mut receiver = SnapshotReceiver::new(gap.leader, gap.first_index);
         let mut damaged_nodes = BTreeSet::new();
@@ -129,6 +131,7 @@ impl Links {
             let mut saved = received_snapshot::save(storage, data, state, gap.first_index);
             if let Some(error) = saved.as_ref().err().filter(|error| is_disk_full(error)) {
                 warn!("{error:#}; this node waits until you free some space");
+                on_disk_full(true);
             }
             while saved.as_ref().is_err_and(is_disk_full) {
                 let retry_at = Instant::now() + FULL_DISK_RETRY_INTERVAL;
@@ -138,6 +141,7 @@ impl Links {
                 }
                 saved = received_snapshot::save(storage, data, state, gap.first_index);
             }
+            on_disk_full(false);
             if saved? {
                 return Ok(());
             }

@@ -6,14 +6,14 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use inspect::replay::Outcome;
-use sdk::Credentials;
+use sdk::{Credentials, ReservedPort, Signal};
 use serde_json::Value;
 use store::LogKind;
 use store::segment;
 use test_support::until;
 
 use super::api::Trader;
-use super::child::{Server, Setting};
+use super::child::{Server, Setting, with_small_disk};
 use super::cluster::{
     begin, cluster_status, copy_key, is_ready, leader, peer_addresses, setting, start_all, three,
 };
@@ -122,6 +122,36 @@ fn a_node_whose_part_of_the_log_was_removed_receives_a_snapshot() {
     assert_knows(&servers[1], &filled);
 
     stop_and_compare(servers, &settings);
+}
+
+#[test]
+fn readyz_names_a_disk_that_is_too_full_for_the_snapshot() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut settings, mut servers, _) = with_node_3_far_behind(folder.path());
+    let port = ReservedPort::take().unwrap();
+    let late = settings.remove(2).listening_at(&port);
+    let Some(mut launcher) = with_small_disk(&late.data(), 32) else { return };
+    let old_data = folder.path().join("old");
+    fs::rename(late.data(), &old_data).unwrap();
+    fs::create_dir(late.data()).unwrap();
+    launcher.args(["sh", "-c", r#"cp -a "$0"/. "$1" && shift && exec "$@""#]);
+    launcher.arg(&old_data).arg(late.data());
+
+    // The disk is filled after the node has opened its logs, and before it learns that it is behind.
+    servers.iter_mut().for_each(|server| server.process.signal(Signal::STOP));
+    let process = late.spawn_with(&mut launcher);
+    let says = |words: &str| {
+        let url = format!("http://{}", port.address);
+        std::net::TcpStream::connect(port.address).is_ok()
+            && Http::new(&url).get("/readyz").text.contains(words)
+    };
+    until("the node runs alone", || says("no majority"));
+    let filler = format!("/proc/{}/root{}/filler", process.id(), late.data().display());
+    fs::write(&filler, vec![1; 33 << 20]).unwrap_err();
+    servers.iter_mut().for_each(|server| server.process.signal(Signal::CONT));
+    until("the cause", || says("a fetched snapshot cannot be saved"));
+    fs::remove_file(&filler).unwrap();
+    until("the node is ready", || says(r#""state":"ready""#));
 }
 
 /// Returns the client order id of an order of `demo-b`.

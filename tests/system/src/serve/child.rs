@@ -172,6 +172,11 @@ impl Setting {
         Setting { command: &["run", "gateway", "--listen", "127.0.0.1:0"], name, ..self.clone() }
     }
 
+    /// `serve` at an address that is known before it is ready.
+    pub(super) fn listening_at(self, port: &ReservedPort) -> Setting {
+        Setting { command: &["serve"], ..self }.with(&["--listen", &port.address.to_string()])
+    }
+
     pub(super) fn with(mut self, arguments: &[&str]) -> Setting {
         self.arguments.extend(arguments.iter().map(|it| (*it).to_owned()));
         self
@@ -239,12 +244,17 @@ impl Setting {
 
     /// Starts it through a launcher that executes the rest of its arguments, and waits until it serves.
     pub(super) fn start_with(&self, launcher: &mut Command) -> Server {
+        self.started(self.spawn_with(launcher))
+    }
+
+    /// Like [`Setting::start_with`], but it does not wait.
+    pub(super) fn spawn_with(&self, launcher: &mut Command) -> Process {
         launcher.arg(PROGRAM).args(self.command).args(&self.arguments);
         for (name, _) in command(&[]).get_envs() {
             launcher.env_remove(name);
         }
         let log = self.folder.join("log").with_added_extension(self.name);
-        self.started(Process { inner: sdk::Process::serve(launcher, &log).unwrap(), log })
+        Process { inner: sdk::Process::serve(launcher, &log).unwrap(), log }
     }
 
     /// Starts it and waits until it serves.

@@ -3,6 +3,7 @@
 use std::fs;
 
 use outcry::{admin, copies};
+use sdk::ReservedPort;
 use serde_json::{Value, json};
 use test_support::until;
 
@@ -74,7 +75,10 @@ fn a_removed_node_counts_no_more_until_it_joins_again() {
 #[test]
 fn a_lost_majority_is_recovered_from_the_longest_log() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, mut servers) = three(folder.path(), |it| it);
+    let (mut settings, mut servers) = three(folder.path(), |it| it);
+    let port = ReservedPort::take().unwrap();
+    let first = settings.remove(0).listening_at(&port);
+    settings.insert(0, first);
     servers[2].trader("demo-a").limit("LTCUSDT", "BUY", "1", "90").ok();
     let survivor = servers.pop().unwrap();
     let recover =
@@ -88,6 +92,9 @@ fn a_lost_majority_is_recovered_from_the_longest_log() {
     let processes = [0, 1].map(|at| settings[at].spawn());
     let advice = || Http::new(&survivor.http).get("/readyz").json()["problems"].to_string();
     until("it names the next step", || advice().contains("on node 3, which has the longest log"));
+    assert!(advice().contains("node 1 and 2 lost the vote"));
+    let of_emptied = || Http::new(&format!("http://{}", port.address)).get("/readyz").text;
+    until("an emptied node blames no other", || of_emptied().contains("node 1 lost the vote"));
     let text = until("it is recovered", || recover(false));
     assert!(
         text.ends_with("node 3 has the longest log and leads; the others join it by themselves\n")
