@@ -1,5 +1,7 @@
 """Server-Sent Events of futures, and behind a proxy."""
 
+from urllib.request import urlopen
+
 from clients import events, source
 from outcry import feed
 from support.nginx import nginx
@@ -26,3 +28,11 @@ def test_each_event_passes_a_default_nginx(start, venue, tmp_path):
         updates = feed.updates("binance:BTCUSDT", url=url)
         assert next(updates).state == "synced"
         assert venue.update({100: "3"}) == next(updates).update_id
+
+
+def test_a_comment_names_a_parameter_that_is_ignored(start):
+    url = start().env["BASE_HTTP"] + "/stream/sse?streams=btcusdt@obi&timeUnit=microsecond&depth=3"
+    with urlopen(url) as response:
+        comment = response.readline().decode()
+    assert comment.startswith(": the parameter depth is ignored") and "@obi3" in comment
+    assert next(events(url))[1]["e"] == "obi"

@@ -326,8 +326,14 @@ pub async fn sse_route(
     let names = stream_names_of("/stream", query);
     let header = headers.get("last-event-id").and_then(|it| it.to_str().ok()).map(str::to_owned);
     let last = header.or_else(|| query_value(query, "lastEventId"));
-    let response =
-        binance_streams::events::handle(Arc::clone(&api.streams), names, last, unit, peer.fairness)
-            .await;
+    let response = binance_streams::events::handle(
+        Arc::clone(&api.streams),
+        query,
+        names,
+        last,
+        unit,
+        peer.fairness,
+    )
+    .await;
     with_cors(response.into_response())
 }

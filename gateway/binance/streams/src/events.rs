@@ -54,12 +54,15 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 const ANNOUNCE_TIME: Duration = Duration::from_millis(150);
 /// How long a subscriber from another node waits for this one to reach its position.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(3);
+/// Only so many parameters can get a comment, so that a long query cannot cause a much longer response.
+const COMMENTED_PARAMETERS_MAX: usize = 16;
 /// The legal format of the parameter `streams`.
 const STREAMS_RANGE: &str = "^<symbol>@<stream>(/<symbol>@<stream>)*$";
 
 /// Handles a request for a stream of events.
 pub async fn handle(
     server: Arc<StreamServer>,
+    query: &str,
     streams: Vec<String>,
     last_event_id: Option<String>,
     unit: TimeUnit,
@@ -67,11 +70,11 @@ pub async fn handle(
 ) -> Response {
     let opened = open(&server, &streams, last_event_id.as_deref(), unit, fairness).await;
     let dialect = server.market.lock().publisher.dialect;
-    let mut comments = String::new();
+    let mut comments = comments_on_ignored_parameters(query);
     if let Ok(core) = server.gateway.current_views() {
         log_http_request(&core, dialect, &streams, opened.as_ref().err());
         if opened.is_ok() {
-            comments = comments_on_silent_streams(&streams, dialect, &core.views);
+            comments += &comments_on_silent_streams(&streams, dialect, &core.views);
         }
     }
     match opened {
@@ -94,6 +97,24 @@ pub async fn handle(
             (status, content, error.body()).into_response()
         }
     }
+}
+
+/// An unknown parameter is no error, because programs add their own to get past caches.
+fn comments_on_ignored_parameters(query: &str) -> String {
+    let mut comments = String::new();
+    for (name, _) in
+        query.split('&').filter_map(|pair| pair.split_once('=')).take(COMMENTED_PARAMETERS_MAX)
+    {
+        let advice = match name {
+            "streams" | "timeUnit" | "lastEventId" => continue,
+            "depth" | "levels" | "limit" => {
+                "it is part of a stream's name, as in <symbol>@obi3, <symbol>@obi@levels3 or <symbol>@depth5"
+            }
+            _ => "there are only streams, timeUnit and lastEventId",
+        };
+        comments += &format!(": the parameter {name} is ignored: {advice}\n\n");
+    }
+    comments
 }
 
 /// A stream of a symbol without a book stays open, because a book may come later. A comment tells a user of curl why
