@@ -12,7 +12,7 @@ use crate::message::{ECHO_LENGTH_MAX, Outgoing};
 const SUBSCRIPTIONS_MAX: usize = 500;
 
 /// The TradingSessionID (336) of the only trading session.
-pub(crate) const SESSION_ID: &str = "1";
+const SESSION_ID: &str = "1";
 
 /// SubscriptionRequestType (263).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -40,6 +40,11 @@ const READ_TAGS: [u32; 17] = [
     tag::EXPIRE_DATE,
 ];
 
+/// The values of ExecInst (18) that allow or ask for what happens to every order: not held, held, OK to cross, do not
+/// increase, do not reduce, reinstate after a failure, reinstate after a halt, display, trade along, and strict limit.
+const USUAL_INSTRUCTIONS: &[u8] = b"15BEFHJUXb";
+const ALL_OR_NONE: u8 = b'G';
+
 /// A price or a quantity, in the form that REST reads.
 pub type Decimal<'a> = Cow<'a, str>;
 
@@ -153,7 +158,7 @@ impl RequestKind<'_> {
     #[inline]
     pub fn adapt(&mut self, message: &Message<'_>, market: &Market, rules_version: u32) {
         if matches!(self, RequestKind::New(_) | RequestKind::Modify(_))
-            && let Err(rejection) = unsupported_fields::check_currency(message, market)
+            && let Err(rejection) = unsupported_fields::check_for_symbol(message, market)
         {
             *self = RequestKind::Rejected(rejection);
         }
@@ -404,18 +409,18 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
         Some(b'7') => TimeInForce::AtClose,
         Some(_) => return unsupported("TimeInForce (59) 5 is not supported."),
     };
-    let kind = match (kind, message.get(tag::EXEC_INST)) {
-        (b'1', None) => OrderKind::Market,
-        (b'2', None) => OrderKind::Limit,
-        (b'3', None) => OrderKind::StopLoss,
-        (b'4', None) => OrderKind::StopLossLimit,
-        (b'J', None) if nonzero(message, tag::PRICE)?.is_none() => OrderKind::TakeProfit,
-        (b'J', None) => OrderKind::TakeProfitLimit,
-        (_, None) => return unsupported("OrdType (40) must be 1, 2, 3, 4 or J."),
-        (b'2', Some([PARTICIPATE_DONT_INITIATE])) if time_in_force.may_rest() => {
-            OrderKind::LimitMaker
-        }
-        _ => return unsupported("The only ExecInst (18) is 6, on a limit order that may rest."),
+    let kind = match kind {
+        b'1' => OrderKind::Market,
+        b'2' => OrderKind::Limit,
+        b'3' => OrderKind::StopLoss,
+        b'4' => OrderKind::StopLossLimit,
+        b'J' if nonzero(message, tag::PRICE)?.is_none() => OrderKind::TakeProfit,
+        b'J' => OrderKind::TakeProfitLimit,
+        _ => return unsupported("OrdType (40) must be 1, 2, 3, 4 or J."),
+    };
+    let kind = match message.get(tag::EXEC_INST) {
+        Some(instructions) => with_instructions(kind, time_in_force, instructions)?,
+        None => kind,
     };
     if time_in_force == TimeInForce::Fok && !kind.is_limit() {
         return unsupported("Fill or kill needs a limit price.");
@@ -423,6 +428,27 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
     unsupported_fields::check_order(message)?;
     check_age(message)?;
     Ok((side, kind, time_in_force))
+}
+
+/// Applies ExecInst (18), whose values are separated by spaces.
+fn with_instructions(
+    mut kind: OrderKind,
+    time_in_force: TimeInForce,
+    instructions: &[u8],
+) -> Result<OrderKind, Invalid> {
+    let may_be_maker_only = kind == OrderKind::Limit && time_in_force.may_rest();
+    for instruction in instructions.split(|byte| *byte == b' ') {
+        match instruction {
+            [PARTICIPATE_DONT_INITIATE] if may_be_maker_only => kind = OrderKind::LimitMaker,
+            [ALL_OR_NONE] if time_in_force == TimeInForce::Fok => {}
+            [code] if USUAL_INSTRUCTIONS.contains(code) => {}
+            [] => {}
+            _ => {
+                return unsupported("The only ExecInst (18) is 6, on a limit order that may rest.");
+            }
+        }
+    }
+    Ok(kind)
 }
 
 fn check_age(message: &Message<'_>) -> Result<(), Invalid> {

@@ -205,7 +205,7 @@ def test_a_stop_limit_order_is_a_stop_loss_limit_in_rest(client, market):
 
 @pytest.mark.parametrize(
     ("name", "value"),
-    [("SymbolSfx", "PR"), ("SecurityType", "OPT"), ("MinQty", QUANTITY), ("SettlType", 1), ("Currency", "EUR")],
+    [("SymbolSfx", "PR"), ("SecurityType", "OPT"), ("MinQty", QUANTITY), ("SettlType", 7), ("Currency", "EUR")],
 )
 def test_a_field_that_changes_the_meaning_is_rejected_by_name(client, market, order, name, value):
     assert name in place(client, **{name: value})["Text"]
@@ -216,7 +216,7 @@ def test_a_field_that_changes_the_meaning_is_rejected_by_name(client, market, or
 
 
 def test_the_usual_values_of_those_fields_are_accepted(client, market):
-    place(client, SecurityType="CS", MinQty=0, SettlType=0, Currency="USD").expect(ExecType=ExecType.NEW)
+    place(client, SecurityType="CS", MinQty=0, SettlType=2, Currency="USD").expect(ExecType=ExecType.NEW)
 
 
 def test_another_account_keeps_the_place_in_the_queue_and_a_cancel_must_name_it(client, market, order):

@@ -12,13 +12,13 @@ use super::fix_client::{Client, now, value};
 const RESTING: &str = "55=LTCUSDT|54=1|38=1|40=2|44=90|59=1";
 const MARKET: &str = "55=LTCUSDT|54=1|38=1|40=1";
 
-fn demo() -> (TempDir, Setting) {
+pub(super) fn demo() -> (TempDir, Setting) {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::demo(folder.path()).with(&["--no-bots"]).set("demo.extras", "fix");
     (folder, setting)
 }
 
-fn session(server: &Server, port: &str, key: &Credentials) -> Client {
+pub(super) fn session(server: &Server, port: &str, key: &Credentials) -> Client {
     let mut client = Client::standard(server, port, "BOT");
     client.send_logon(key, "141=Y");
     client.expect("35=A");
