@@ -108,6 +108,11 @@ pub(super) fn run(
             let sent = request.send(core, PendingOrder::new(requester, &ids, hash));
             sent.map_err(|error| rejection(&error))?;
             state.recent.begin(hash);
+            if changed.is_some()
+                && let Some(order) = orders.of(&ids)
+            {
+                state.recent.note_detail_change(order.id, hash);
+            }
             Ok(())
         }),
     };

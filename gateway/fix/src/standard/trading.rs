@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use fix::frame::FrameError;
 use fix::{Message, msg_type, tag};
-use fix_sessions::{Connection, ConnectionId, Logon, Update, id_hash};
+use fix_sessions::{Connection, ConnectionId, Logon, Update};
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::disconnect::DisconnectProtection;
 use gateway_core::state::{CommandSender, ExecutedCommand, Failure, OrderState, PendingRequest};
@@ -24,7 +24,6 @@ use super::connections::{Connections, StandardFix};
 use super::log_budget::{FULL_DISK_COST, LogBudget};
 use super::orders::Context;
 use super::pending_order::Requester;
-use super::recent_requests::IdHashes;
 use super::rejected_logon::reject_logon;
 use super::shared::{Admitted, Shared, State, clocks};
 use super::{numbers, orders, usual_orders};
@@ -148,13 +147,13 @@ impl TradingSession {
             return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
         request.kind.adapt(message, &core.state.market, core.state.rules_version);
-        let ids = ids_of(message);
+        let ids = state.recent.ids_of(message);
         let obstacle = if state.recent.is_in_flight(ids) {
             state.has_waiting_message = true;
             Obstacle::EarlierRequest
         } else if shared.admitted.client.role == Role::OrderEntry
             && !may_be_repeated(message)
-            && let [Some(id), _] = ids
+            && let [Some(id), ..] = ids
             && usual_orders::try_send(core, &self.requester, &mut state, &request, id, received_at)
                 .is_some()
         {
@@ -258,12 +257,6 @@ impl TradingSession {
     }
 }
 
-/// Returns the hashes of ClOrdID and OrigClOrdID.
-#[inline]
-fn ids_of(message: &Message<'_>) -> IdHashes {
-    [tag::CL_ORD_ID, tag::ORIG_CL_ORD_ID].map(|tag| message.get(tag).map(id_hash))
-}
-
 fn is_resend(message: &Message<'_>) -> bool {
     message.get(tag::POSS_RESEND) == Some(b"Y")
 }
@@ -289,7 +282,7 @@ fn must_wait_for_views(
         let state = own.lock();
         return own.has_pending_requests(&state) || state.recent.last_command > applied;
     }
-    let ids = ids_of(message);
+    let ids = own.lock().recent.ids_of(message);
     let has_it = |shared: &Shared| shared.lock().recent.is_after(ids, applied);
     // A request may be sent again on another connection.
     let of_account = connections.trading.of(own.admitted.caller.account);

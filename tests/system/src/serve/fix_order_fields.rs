@@ -3,7 +3,7 @@
 use tempfile::TempDir;
 
 use super::child::Server;
-use super::fix_client::Client;
+use super::fix_client::{Client, now, value};
 use super::fix_standard::{demo, session};
 
 const ORDER: &str = "55=LTCUSDT|54=1|38=2|40=2|44=90";
@@ -74,5 +74,30 @@ fn a_field_that_asks_for_another_order_is_rejected_by_its_tag() {
         client.send("D", &format!("11=a|{ORDER}|{fields}"));
         let report = client.expect("150=8|103=11");
         assert!(report.contains(&format!("({tag})")), "{fields}: {report}");
+    }
+}
+
+#[test]
+fn the_second_of_two_changes_in_one_write_builds_on_the_first() {
+    const STOP: &str = "55=LTCUSDT|54=1|38=2|40=4|44=120";
+    let (_folder, _server, mut client) = trader();
+    // The two changes of an order that has 99=110 and 1=old, and what it has after both.
+    let cases = [
+        ("99=111", "1=new", "99=111|1=new"),
+        ("1=new", "99=111", "99=111|1=new"),
+        ("1=new", "1=old", "99=110|1=old"),
+    ];
+    // The fault was a race.
+    for (number, (first, second, expected)) in cases.repeat(10).into_iter().enumerate() {
+        client.send("D", &format!("11=d{number}|{STOP}|99=110|1=old"));
+        let ids = format!("37={}|41=d{number}", value(&client.expect("150=0"), 37));
+        let changes = [("a", first), ("b", second)].map(|(name, fields)| {
+            client.message("G", &format!("11={name}{number}|{ids}|{STOP}|{fields}"), now())
+        });
+        client.write(&changes.concat());
+        client.expect(&format!("150=5|{first}"));
+        client.expect(&format!("150=5|{expected}"));
+        client.send("F", &format!("11=f{number}|{ids}|{STOP}"));
+        client.expect("150=4");
     }
 }
