@@ -2,7 +2,6 @@
 //!
 //! Its secrets are in the log, sealed like any others. `demo.env` is rewritten at each start.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -183,25 +182,9 @@ pub(crate) fn write_env(
         text += &format!("BASE_WS_SBE_{number}=ws://{address}/sbe\n");
     }
     text.extend(more.iter().map(|(name, value)| format!("{name}={value}\n")));
-    text += &proxy_exceptions(addresses.iter().map(String::as_str));
+    text += &super::no_proxy::lines(addresses.iter().map(String::as_str));
     write_private(&Disk, &path, &text)?;
     Ok(path)
-}
-
-/// Lines for a shell that add the hosts of these addresses to those for which it uses no proxy. They have no spaces
-/// and no quotes, so a program can read them like all others.
-pub(super) fn proxy_exceptions<'a>(addresses: impl IntoIterator<Item = &'a str>) -> String {
-    // `*` means all hosts only while it stands alone.
-    let is_all = |name| std::env::var(name).is_ok_and(|hosts| hosts == "*");
-    if is_all("no_proxy") || is_all("NO_PROXY") {
-        return String::new();
-    }
-    let parsed = addresses.into_iter().filter_map(|address| address.parse::<SocketAddr>().ok());
-    let hosts = BTreeSet::from_iter(parsed.map(|address| format!(",{}", address.ip())));
-    let hosts = String::from_iter(hosts);
-    format!(
-        "no_proxy=${{no_proxy:-${{NO_PROXY:-localhost}}}}{hosts}\nNO_PROXY=${{NO_PROXY:-$no_proxy}}{hosts}\n"
-    )
 }
 
 /// Atomically writes a file that only its owner may read.

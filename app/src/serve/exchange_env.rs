@@ -10,7 +10,8 @@ use config::{Config, Material, generated_secret};
 use node::seal::Sealer;
 use sdk::Credentials;
 
-use super::demo::{proxy_exceptions, write_private};
+use super::demo::write_private;
+use super::no_proxy;
 use super::start::Startup;
 use crate::contact::{base_of, reachable};
 use crate::discovery::EXCHANGE_ENV;
@@ -67,7 +68,7 @@ pub(super) fn write(
         text += &format!("ADMIN_TOKEN={}\n", shell_word(token));
     }
     text.extend(more.iter().map(|(name, value)| format!("{name}={value}\n")));
-    text += &proxy_exceptions([address.to_string().as_str()]);
+    text += &no_proxy::lines([address.to_string().as_str()]);
     let path = start.data().join(EXCHANGE_ENV);
     write_private(&store::Disk, &path, &text)?;
     Ok(path)

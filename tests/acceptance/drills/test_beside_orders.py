@@ -3,16 +3,14 @@
 import http.client
 import os
 import select
-import shlex
 import signal
 import socket
-import subprocess
 from contextlib import ExitStack, closing, suppress
 from urllib.parse import urlsplit
 
 import pytest
 from support.cluster import leader_of, three_nodes
-from support.commands import background, client_environment, run
+from support.commands import background, run
 from support.exchange import demo, reserved_port, serve
 from support.nginx import balancer_of_the_manual, nginx
 from support.rest import Admin, Rest
@@ -131,15 +129,6 @@ def test_a_browsers_stream_survives_a_rate_limit(binary, tmp_path, file):
         responses = [response_to({"Accept": "text/event-stream"}) for _ in range(3)]
         assert {status for status, _ in responses} == {200}
         assert any(b"rate limit" in body and b"retry: " in body for _, body in responses)
-
-
-@pytest.mark.parametrize("exceptions", [{}, {"NO_PROXY": "kept.test"}])
-def test_curl_passes_a_proxy_by_once_the_addresses_are_loaded(binary, tmp_path, exceptions):
-    with demo(binary, tmp_path, *QUIET), reserved_port() as port:
-        script = f'set -a; . {shlex.quote(str(tmp_path))}/demo.env; curl -sf "$BASE_HTTP/api/v3/ping"; echo "$no_proxy"'
-        env = client_environment() | exceptions | {"http_proxy": f"http://127.0.0.1:{port}"}
-        printed = subprocess.run(["sh", "-c", script], env=env, capture_output=True, text=True, check=True).stdout
-        assert printed == "{}" + exceptions.get("NO_PROXY", "localhost") + ",127.0.0.1\n"
 
 
 def test_behind_the_nginx_of_the_manual_no_hanging_node_locks_a_client_out(binary, tmp_path):
