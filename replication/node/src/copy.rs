@@ -83,7 +83,6 @@ pub(crate) fn copy_as(
     let sequence = fill(from, data, part, &new.0, identity)?;
     // Only an empty folder can be replaced.
     let _ = fs::rename(into.join(gitignore::FILE_NAME), new.0.join(gitignore::FILE_NAME));
-    gitignore::ignore_in_git(&new.0);
     new.finish(into)?;
     Ok(sequence)
 }

@@ -216,7 +216,6 @@ pub fn write_key(directory: &Path, key: &[u8; SECRET_KEY_LENGTH]) -> Result<()> 
         .mode(0o700)
         .create(directory)
         .with_context(|| format!("cannot make {}", directory.display()))?;
-    crate::ignore_in_git(directory);
     // A file left by a crash was never used: a key is valid only once it has its final name.
     match fs::remove_file(&new) {
         Err(error) if error.kind() != ErrorKind::NotFound => {

@@ -1,0 +1,70 @@
+"""Git ignores all that an exchange writes into its folder, and nothing else."""
+
+import pytest
+from support.commands import background, run
+from support.exchange import demo, serve
+from support.rest import Admin
+from support.wait import TIMEOUT_SECONDS, until
+
+OWN = {"data/notes.md", "data/archive/BTCUSDT.csv.zst", "data/tls/own.pem", "data/feed/a.csv"}
+
+
+@pytest.fixture
+def project(tmp_path):
+    run("git", "init", "--quiet", tmp_path)
+    for name in OWN:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text("made up\n")
+    return tmp_path
+
+
+def offered(project):
+    return set(run("git", "ls-files", "--others", "--exclude-standard", cwd=project).splitlines())
+
+
+def start_and_stop(binary, project):
+    with serve(binary, project / "data"):
+        pass
+
+
+def test_a_demo_with_all_its_files_hides_none_of_the_users(binary, project):
+    with demo(binary, project / "data", "--feed=generated", "--set=report.enabled=true") as exchange:
+        Admin.of_demo(exchange.env).call("POST", "snapshot")
+        until(lambda: any((project / "data/views").glob("snapshot-*")), "a snapshot")
+        assert offered(project) == OWN
+    assert offered(project) == OWN
+
+
+def test_a_demo_cluster_hides_none_of_the_users_files(binary, project):
+    with background([binary, "cluster", "--demo", "--listen=0", "--data", project / "data"]) as cluster:
+        until((project / "data/demo.env").exists, "the cluster")
+        cluster.terminate()
+        cluster.wait(TIMEOUT_SECONDS)
+    assert offered(project) == OWN
+
+
+@pytest.mark.parametrize("backup", ["backup", "data/backup"])
+def test_git_adds_a_whole_backup_and_ignores_it_once_an_exchange_runs_on_it(binary, project, backup):
+    start_and_stop(binary, project)
+    run(binary, "backup", "data", backup, cwd=project)
+    files = {str(path.relative_to(project)) for path in (project / backup).rglob("*") if path.is_file()}
+    assert f"{backup}/node" in files
+    assert offered(project) == OWN | files
+    with serve(binary, project / backup):
+        assert offered(project) == OWN
+
+
+def test_the_file_of_0_10_is_replaced_once(binary, project):
+    start_and_stop(binary, project)
+    for expected in [OWN, set()]:
+        (project / "data/.gitignore").write_text("*\n")
+        start_and_stop(binary, project)
+        assert offered(project) == expected
+
+
+@pytest.mark.parametrize("text", ["*\n", "*.csv\n"])
+def test_the_users_own_file_stays(binary, project, text):
+    (project / "data/.gitignore").write_text(text)
+    start_and_stop(binary, project)
+    start_and_stop(binary, project)
+    assert (project / "data/.gitignore").read_text() == text
