@@ -93,8 +93,8 @@ struct NewCalendar {
     holidays: Vec<String>,
     #[serde(default)]
     early_closes: Vec<NewEarlyClose>,
-    /// These three keep their values if they are omitted, because a program may not know them.
     holiday_rules: Option<String>,
+    /// These two keep their values if they are omitted, because a program may not know them.
     trading_days: Option<bool>,
     daily_price_limit: Option<String>,
 }
@@ -116,7 +116,7 @@ struct NewEntry {
 
 impl NewCalendar {
     fn schedule(&self, current: &Schedule) -> Result<Schedule, ApiError> {
-        let calendar = self.calendar(&current.calendar)?;
+        let calendar = self.calendar()?;
         let has_trading_days =
             self.trading_days.unwrap_or(current.has_trading_days && calendar.has_day_ends());
         let price_limit = match &self.daily_price_limit {
@@ -129,7 +129,7 @@ impl NewCalendar {
         Ok(schedule)
     }
 
-    fn calendar(&self, current: &TradingCalendar) -> Result<TradingCalendar, ApiError> {
+    fn calendar(&self) -> Result<TradingCalendar, ApiError> {
         let mut calendar = TradingCalendar::weekly_in_utc(self.entries()?);
         if let Some(name) = &self.time_zone {
             set_zone(&mut calendar, name)
@@ -138,7 +138,7 @@ impl NewCalendar {
         let has_nyse_holidays = match &self.holiday_rules {
             Some(name) => parse_holiday_rules(name)
                 .ok_or_else(|| rejection(400, format!("holidayRules: {HOLIDAY_RULES_ALLOWED}")))?,
-            None => current.has_nyse_holidays() && !self.entries.is_empty(),
+            None => false,
         };
         set_closures(&mut calendar, self.closures()?, has_nyse_holidays)
             .map_err(|why| rejection(400, why))?;

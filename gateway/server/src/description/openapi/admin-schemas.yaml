@@ -530,7 +530,7 @@
         earlyCloses:
           type: array
           items: { type: object, required: [date, time], properties: { date: { type: string }, time: { type: string } } }
-        holidayRules: { enum: [NYSE, NONE], description: Stays as it is if it is left out }
+        holidayRules: { enum: [NYSE, NONE], description: NONE if it is left out }
         tradingDays: { type: boolean, description: Stays as it is if it is left out }
         dailyPriceLimit: { $ref: "#/components/schemas/Decimal" }
     NewPhase:
