@@ -74,7 +74,7 @@ pub fn phase(args: &Phase, out: &mut dyn Write) -> Result<()> {
                 !keeps_halts || has_days(instrument) || !is_stopped(instrument)
             });
             for instrument in &chosen {
-                set_status(&client, instrument, status, keeps_halts)?;
+                set_status(&client, instrument, status, keeps_halts || !status.accepts_orders())?;
             }
         }
     }

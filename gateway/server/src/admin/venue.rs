@@ -7,6 +7,7 @@ use protocol::command::{SetInstrumentStatus, SkipOrderIds};
 use protocol::futures::ALGO_ID_BASE;
 use protocol::instrument::Symbol;
 use protocol::rules::{RULES_STRICT_FUTURES, SKIPPED_ORDER_ID_MAX};
+use protocol::trading_day::SetPhase;
 use protocol::{Envelope, InstrumentStatus, OrderId};
 use serde::Deserialize;
 use status::EnginePlacement;
@@ -108,7 +109,20 @@ impl Admin<'_> {
         let status = InstrumentStatus::parse(&requested.status)
             .ok_or_else(|| rejection(400, format!("status: one of {}", settable_words())))?;
         let symbol = Symbol::new(symbol).map_err(|_| rejection(404, "no such symbol"))?;
-        self.execute(SetInstrumentStatus { envelope: Envelope::INTERNAL, symbol, status }).await
+        let envelope = Envelope::INTERNAL;
+        let is_closing = !status.accepts_orders() && status != InstrumentStatus::Halt;
+        if is_closing && self.has_phases(symbol)? {
+            // A status would lift a halt, and the stock would trade at the next opening.
+            return self.execute(SetPhase { envelope, symbol, phase: status }).await;
+        }
+        self.execute(SetInstrumentStatus { envelope, symbol, status }).await
+    }
+
+    /// Whether it has trading days, and is listed. Only a status lists a symbol again.
+    fn has_phases(&self, symbol: Symbol) -> Result<bool, ApiError> {
+        let core = self.core()?;
+        let instrument = core.views.market.any_by_symbol(symbol.as_str());
+        Ok(instrument.is_some_and(|found| found.day.is_some() && !found.is_delisted))
     }
 
     pub(super) fn snapshot(&self) -> AdminResult {
