@@ -132,7 +132,8 @@ impl Checkpoint {
 
     /// Returns the commands that close the markets that were closed.
     fn closings(&self) -> impl Iterator<Item = Command> {
-        let all = self.statuses.iter().chain(&self.halted_phases);
+        // Any other status would lift a halt, so the phase of a halted stock comes first.
+        let all = self.halted_phases.iter().chain(&self.statuses);
         let closed = all.filter(|(_, status)| *status != InstrumentStatus::Trading);
         closed.map(|(symbol, status)| set_status(*symbol, *status))
     }
