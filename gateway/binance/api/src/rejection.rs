@@ -169,10 +169,15 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             ApiError::new(rejected, "Order would immediately match and take.")
         }
         R::InsufficientBalance => {
-            let advice = "add funds, as with `outcry deposit USDT=100000`, or give a new account more with --funds. A bot that sells all that it \
-                          has bought needs --fee-in-bnb";
+            let mut advice = "add funds, as with `outcry deposit USDT=100000`, or give a new account more with --funds. A bot that sells all that it \
+                              has bought needs --fee-in-bnb"
+                .to_owned();
+            if kind == OrderKind::Market {
+                advice += ". A market buy for an auction holds funds for the highest price that it may pay, such as the upper daily \
+                           limit: buy less, or send a limit order";
+            }
             ApiError::new(rejected, "Account has insufficient balance for requested action.")
-                .with_advice(advice)
+                .with_advice(&advice)
         }
         // An amend of an unknown order is reported as a rejected amend. Ids that belong to two different
         // orders have their own code only in queries (changelog 2025-04-08).
