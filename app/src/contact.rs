@@ -112,10 +112,14 @@ impl Contact {
                 .is_none_or(|token| variables.get("ADMIN_TOKEN") == Some(token))
         };
         let mut local = running_at(&base).filter(has_stated_token);
-        if let Some(exchange) = folder.map(Exchange::at).filter(|_| settings.admin_token.is_none())
-            && local.is_none()
-        {
-            local = exchange.variables()?.map(|variables| (exchange, variables));
+        // A search misses an exchange that is private, or has its own `data.runtime_directory`.
+        if let Some(exchange) = folder.map(Exchange::at).filter(|_| local.is_none()) {
+            local = if settings.admin_token.is_none() {
+                exchange.variables()?.map(|variables| (exchange, variables))
+            } else {
+                // The token is enough for a request, so an unreadable folder is no error.
+                with_address(exchange, &base).filter(has_stated_token)
+            };
         }
         let variables = local.as_ref().map(|(_, variables)| variables);
         let mut nodes =
@@ -274,14 +278,20 @@ impl AdminClient {
 
 /// The exchange of this user that runs on this URL, with its variables.
 pub(crate) fn running_at(base: &str) -> Option<(Exchange, Variables)> {
+    let mut exchanges = discovery::here().into_iter().chain(discovery::running_nodes());
+    exchanges.find_map(|exchange| with_address(exchange, base))
+}
+
+/// The exchange with its variables, if it runs on this URL.
+fn with_address(exchange: Exchange, base: &str) -> Option<(Exchange, Variables)> {
+    if !exchange.is_running {
+        return None;
+    }
     let base = base.trim_end_matches('/').replacen("https:", "http:", 1);
-    let exchanges = discovery::here().into_iter().chain(discovery::running());
-    exchanges.filter(|exchange| exchange.is_running).find_map(|exchange| {
-        let variables = exchange.variables().ok()??;
-        let is_there =
-            variables.get("BASE_HTTP") == Some(&base) || node_bases(&variables).contains(&base);
-        is_there.then_some((exchange, variables))
-    })
+    let variables = exchange.variables().ok()??;
+    let is_there =
+        variables.get("BASE_HTTP") == Some(&base) || node_bases(&variables).contains(&base);
+    is_there.then_some((exchange, variables))
 }
 
 /// Each node with the suffix of its variables. The first one comes without a suffix, and if there are several, all follow

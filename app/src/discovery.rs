@@ -143,6 +143,11 @@ pub(crate) fn here() -> Vec<Exchange> {
 
 /// The exchanges that run in any folder.
 pub(crate) fn running() -> Vec<Exchange> {
+    distinct(running_nodes())
+}
+
+/// Like [`running`], but with each node of a cluster.
+pub(crate) fn running_nodes() -> Vec<Exchange> {
     let configured = std::env::var_os("OUTCRY_DATA_RUNTIME_DIRECTORY");
     let shared_memory = configured.map_or_else(platform::shared_memory, PathBuf::from);
     let mut homes = own_folders(&shared_memory, "outcry-");
@@ -158,8 +163,9 @@ pub(crate) fn running() -> Vec<Exchange> {
         let relative = inside.map(|inside| Path::new(".").join(inside));
         found.push(Exchange::at(relative.as_deref().unwrap_or(folder)));
     }
-    found.retain(|exchange| exchange.is_running && exchange.has_log());
-    distinct(found)
+    found
+        .retain(|exchange| exchange.is_running && exchange.has_log() && !exchange.start.is_private);
+    found
 }
 
 /// Each exchange once, and none that is private. The running nodes of a cluster are one exchange.
