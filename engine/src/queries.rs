@@ -94,6 +94,10 @@ impl<'a> OrderBook<'a> {
         all.map(|(price, quantity, orders)| Level { price, quantity, orders })
     }
 
+    pub fn last_trade_price(&self) -> Option<Price> {
+        self.market.last_trade
+    }
+
     /// The id of the latest change.
     pub fn last_update(&self) -> UpdateId {
         self.market.counters.update

@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cli_support::text::decimal;
 use config::generated::{Generated, Prices};
-use config::{Instrument, Venue, history};
+use config::plan::Step;
+use config::{Instrument, Source, Venue, history};
 use generator::{PricePath, is_dollar};
 use node::venue::VenueState;
 use protocol::hash::hash_bytes;
@@ -55,6 +57,35 @@ pub fn remove_taken(demo: &mut Venue, market: &DemoMarket, state: &VenueState) {
 
 pub fn set_model(symbol: Symbol, model: PriceModel) -> Command {
     SetPriceModel { envelope: Envelope::INTERNAL, symbol, model }.into()
+}
+
+/// The changes of `generated` that a start without the demo would make, for `config plan`.
+pub fn steps(configured: &Venue, state: &VenueState, now: Stamp) -> Vec<Step> {
+    let planner = Planner {
+        state,
+        configured,
+        demo: None,
+        mirrored: &[],
+        is_recorded: false,
+        has_older_nodes: false,
+        // A single node also sets unchanged models again, which is no edit.
+        is_single_node: false,
+        now,
+    };
+    let (commands, _) = planner.plan();
+    let step = |command: Command| {
+        let Command::SetPriceModel(set) = &command else { return None };
+        let SetPriceModel { symbol, model, .. } = **set;
+        let text = if model.is_none() {
+            format!("- generated prices of {symbol}")
+        } else if state.price_models.contains_key(&symbol) {
+            format!("~ generated prices of {symbol} with other settings")
+        } else {
+            format!("+ generated prices of {symbol} from {}", decimal(model.price))
+        };
+        Some(Step { command, text, source: Source::Default })
+    };
+    commands.into_iter().filter_map(step).collect()
 }
 
 /// The model that begins at the reference price at this time.
@@ -142,7 +173,12 @@ impl Planner<'_> {
                 Prices::NotGiven => current,
                 Prices::Still => PriceModel::default(),
                 Prices::Generated(generated) if current.is_none() => {
-                    self.with_series(existing.join(definition, generated))
+                    let mut model = existing.join(definition, generated);
+                    // A stock's reference price may be far outside of its daily limit by now.
+                    if generated.is_stock || symbol.as_str() == definition.base.as_str() {
+                        model.price = self.state.last_price(&symbol).unwrap_or(model.price);
+                    }
+                    self.with_series(model)
                 }
                 Prices::Generated(generated) => self.continued(current, definition, generated),
             };

@@ -13,7 +13,7 @@ use protocol::mirror::{MirrorPolicy, MirrorSet};
 use protocol::price_model::{PriceModel, PriceModelSet};
 use protocol::trading_day::TradingDay;
 use protocol::{
-    AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId, KeyKind,
+    AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId, KeyKind, Price,
     RateLimitInterval, RateLimitKind,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,6 +75,8 @@ pub struct VenueState {
     pub transfers: BTreeMap<TransferId, TransferExecuted>,
     /// Checksums of the configuration file's fields when it was last applied, by item.
     pub configuration: BTreeMap<u64, FieldChecksums>,
+    /// A state that begins with saved read models lacks the trades before them.
+    last_trades: BTreeMap<Symbol, Price>,
     symbols: BTreeMap<InstrumentId, Symbol>,
     /// The terms of a new contract, until its instrument is defined.
     new_contracts: BTreeMap<InstrumentId, ContractDefinition>,
@@ -88,14 +90,29 @@ impl VenueState {
         let (mut state, mut events) = (VenueState::default(), Vec::new());
         engine.describe(&mut events);
         events.iter().for_each(|event| state.apply(event));
+        for (instrument, symbol) in &state.symbols {
+            let price = engine.order_book(*instrument).and_then(|book| book.last_trade_price());
+            state.last_trades.extend(price.map(|price| (*symbol, price)));
+        }
         state
+    }
+
+    /// The price of the last trade, or before a trading day's first one the last close. `None` if it has never traded.
+    pub fn last_price(&self, symbol: &Symbol) -> Option<Price> {
+        let last_trade = self.last_trades.get(symbol).copied();
+        let Some(day) = self.trading_days.get(symbol) else { return last_trade };
+        if !day.open.is_zero() {
+            return last_trade.or(Some(day.open));
+        }
+        let has_moved = day.previous.close != self.instruments.get(symbol)?.reference_price;
+        (last_trade.is_some() || has_moved).then_some(day.previous.close)
     }
 
     pub fn symbols(&self) -> impl Iterator<Item = (InstrumentId, Symbol)> {
         self.symbols.iter().map(|(id, symbol)| (*id, *symbol))
     }
 
-    /// Folds one event. Events of orders and trades change nothing here.
+    /// Folds one event. Events of orders change nothing here.
     #[inline]
     pub fn apply(&mut self, event: &Event) {
         use Event::*;
@@ -205,6 +222,11 @@ impl VenueState {
             }
             Event::ConfigurationRecorded(event) => {
                 self.configuration.insert(event.item, event.fields);
+            }
+            Event::Trade(trade) => {
+                if let Some(symbol) = self.symbols.get(&trade.instrument) {
+                    self.last_trades.insert(*symbol, trade.price);
+                }
             }
             Event::TransferExecuted(event) => {
                 self.transfers.insert(event.transfer, *event);
