@@ -11,10 +11,11 @@ use cli_support::Signals;
 use cli_support::escape::escaped;
 use config::import::{import, write_tables};
 use config::local::ClusterSettings;
-use config::{Changes, Config, Fused, Local, plan};
+use config::{Changes, Config, Fused, Local, plan, still_in_force};
 use engine::Engine;
 use gateway_core::exchange_info;
 use marketdata::names::Pair;
+use markets::price_models;
 use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
@@ -107,28 +108,34 @@ pub fn config(command: &arguments::Config, out: &mut dyn Write) -> Result<()> {
         arguments::Config::Show { settings, pin, origin } => {
             load(&pin.applied_to(settings, true))?.show(*origin, out)?;
         }
-        arguments::Config::Plan(settings) => {
-            let config = load(settings)?;
-            let data = &config.local.data_directory;
-            let mut engine = engine_of(data)?;
-            let state = VenueState::of(&engine);
-            let sealer = match Sealer::open(data)? {
-                Some(sealer) => sealer,
-                None => Sealer::in_memory(random_bytes()?),
-            };
-            let mut changes = Changes::new(&state, &sealer, data);
-            let proposed = plan(&changes.of(&config)?, &state, &sealer)?;
-            proposed.dry_run(&mut engine)?;
-            match changes.kept() {
-                0 => write!(out, "{proposed}")?,
-                _ => {
-                    let kept = plan(&config, &VenueState::of(&engine), &sealer)?;
-                    write!(out, "{}", proposed.text_with_kept(&kept))?;
-                }
-            }
-        }
+        arguments::Config::Plan(settings) => write!(out, "{}", plan_text(settings)?)?,
     }
     Ok(())
+}
+
+/// What the next start would change, and what it would leave different from the file.
+fn plan_text(settings: &arguments::Settings) -> Result<String> {
+    let config = load(settings)?;
+    let data = &config.local.data_directory;
+    let mut engine = engine_of(data)?;
+    let state = VenueState::of(&engine);
+    let sealer = match Sealer::open(data)? {
+        Some(sealer) => sealer,
+        None => Sealer::in_memory(random_bytes()?),
+    };
+    let mut changes = Changes::new(&state, &sealer, data);
+    let mut proposed = plan(&changes.of(&config)?, &state, &sealer)?;
+    proposed.dry_run(&mut engine)?;
+    proposed.steps.extend(price_models::steps(&config.venue, &state, node_link::now()));
+    let mut kept = None;
+    if changes.kept() > 0 {
+        kept = Some(plan(&config, &VenueState::of(&engine), &sealer)?);
+    }
+    let mut removed = Vec::new();
+    if settings.config.is_some() {
+        removed = still_in_force(&config, None, &state, &sealer)?;
+    }
+    Ok(proposed.text_with_differences(kept.as_ref(), &removed))
 }
 
 /// `instruments import`. Returns false if a symbol was rejected.

@@ -26,6 +26,7 @@ mod mirror;
 mod names;
 pub mod plan;
 mod reader;
+mod removed;
 mod rules;
 mod source;
 mod spot_options;
@@ -43,6 +44,7 @@ pub use local::{Durability, Fused, Local, LogFormat, SETTINGS};
 pub use mirror::Mirror;
 pub use plan::{Plan, PlanError, plan, plan_with_demo};
 pub use reader::Names;
+pub use removed::still_in_force;
 pub use source::{ConfigError, EffectiveValue, FileLocation, Source};
 pub use venue::{Account, Deposit, Fees, Instrument, Key, Limits, RateLimit, Risk, Venue};
 

@@ -61,13 +61,24 @@ impl Plan {
         self.is_new.then(|| genesis.into())
     }
 
-    /// The plan's text, and below it the differences from the file that a start leaves alone.
-    pub fn text_with_kept(&self, kept: &Plan) -> String {
-        let mut text =
-            if self.is_empty() { "nothing to propose\n".to_owned() } else { self.to_string() };
-        text += "not applied, because the admin API has changed it and the file has not:\n";
-        let lines = kept.steps.iter().flat_map(|step| step.text.lines());
-        text.extend(lines.map(|line| format!("  {line}\n")));
+    /// The plan's text, and below it the differences from the file that a start leaves alone: those that the admin
+    /// API has made, and the settings that were `removed` from the file.
+    pub fn text_with_differences(&self, kept: Option<&Plan>, removed: &[String]) -> String {
+        let is_as_configured = kept.is_none() && removed.is_empty();
+        let mut text = if self.is_empty() && !is_as_configured {
+            "nothing to propose\n".to_owned()
+        } else {
+            self.to_string()
+        };
+        if let Some(kept) = kept {
+            text += "not applied, because the admin API has changed it and the file has not:\n";
+            let lines = kept.steps.iter().flat_map(|step| step.text.lines());
+            text.extend(lines.map(|line| format!("  {line}\n")));
+        }
+        if !removed.is_empty() {
+            text += "no longer in the file, but still in force:\n";
+            text.extend(removed.iter().map(|line| format!("  {line}\n")));
+        }
         text
     }
 
@@ -526,15 +537,7 @@ impl<'p> Planner<'p> {
     fn venue_limits(&mut self, wanted: &Limits) {
         let current = self.state.limits;
         let limits = wanted.over(current);
-        let settings = |it: &VenueLimits| {
-            [
-                ("open_orders_max", it.open_orders_max),
-                ("algo_orders_max", it.algo_orders_max),
-                ("iceberg_orders_max", it.iceberg_orders_max),
-                ("order_lists_max", it.order_lists_max),
-            ]
-        };
-        let both = settings(&current).into_iter().zip(settings(&limits));
+        let both = venue_limit_fields(&current).into_iter().zip(venue_limit_fields(&limits));
         let changes: Vec<String> = both
             .filter(|((_, old), (_, new))| old != new)
             .map(|((key, old), (_, new))| format!("~ venue {key}  {old} → {new}"))
@@ -667,6 +670,15 @@ impl<'p> Planner<'p> {
             )
         })
     }
+}
+
+pub(crate) fn venue_limit_fields(limits: &VenueLimits) -> [(&'static str, u32); 4] {
+    [
+        ("open_orders_max", limits.open_orders_max),
+        ("algo_orders_max", limits.algo_orders_max),
+        ("iceberg_orders_max", limits.iceberg_orders_max),
+        ("order_lists_max", limits.order_lists_max),
+    ]
 }
 
 fn amount_text(amount: Amount) -> String {

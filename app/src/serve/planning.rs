@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use anyhow::{Result, ensure};
 use config::plan::{Step, without_collisions};
-use config::{Changes, Venue, plan, plan_with_demo};
+use config::{Changes, Venue, plan, plan_with_demo, still_in_force};
 use markets::price_models::{self, GeneratedBooks};
 use markets::{demo_account, instruments};
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::{Command, KeyKind};
-use tracing::info;
+use tracing::{info, warn};
 
 use super::demo_tls::Ed25519Key;
 use super::run_state::RunState;
@@ -45,6 +45,9 @@ impl Startup<'_> {
         if self.config.local.cluster.node > 0 || run.is_standby {
             // What is missing is known only once this node has caught up with the others, or is promoted.
             let sealer = Arc::new(Sealer::open_shared(self.data())?);
+            if !run.is_standby {
+                self.warn_of_removed_settings(state, &sealer)?;
+            }
             return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
         }
         let sealer = Arc::new(self.sealer(state)?);
@@ -55,6 +58,7 @@ impl Startup<'_> {
             return Ok(StartupPlan { venue, keys: Vec::new(), sealer });
         }
         let mut venue = self.missing(state, &sealer, true)?;
+        self.warn_of_removed_settings(state, &sealer)?;
         let keys = self.missing_keys(state, &sealer)?;
         if self.has_ed25519_key() {
             // Not among `keys`, whose addition makes the banner show the demo's secrets.
@@ -62,6 +66,17 @@ impl Startup<'_> {
             venue.extend((!key.is_in(state)).then(|| key.command()).transpose()?);
         }
         Ok(StartupPlan { venue, keys, sealer })
+    }
+
+    /// A start without a file has removed nothing, as when it serves a fork or a backup.
+    fn warn_of_removed_settings(&self, state: &VenueState, sealer: &Sealer) -> Result<()> {
+        if self.args.settings.config.is_some() {
+            let demo = self.demo.as_ref().map(|demo| &demo.venue);
+            for line in still_in_force(&self.config, demo, state, sealer)? {
+                warn!("no longer in the configuration, but still in force: {line}");
+            }
+        }
+        Ok(())
     }
 
     fn sealer(&self, state: &VenueState) -> Result<Sealer> {
