@@ -106,7 +106,9 @@ pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
 pub fn config(command: &arguments::Config, out: &mut dyn Write) -> Result<()> {
     match command {
         arguments::Config::Show { settings, pin, origin } => {
-            load(&pin.applied_to(settings, true))?.show(*origin, out)?;
+            let flags = flags_of(&pin.applied_to(settings, true))?;
+            let config = config::load(settings.config.as_deref(), config::environment(), &flags)?;
+            config.show(*origin, out)?;
         }
         arguments::Config::Plan(settings) => write!(out, "{}", plan_text(settings)?)?,
     }
@@ -124,12 +126,12 @@ fn plan_text(settings: &arguments::Settings) -> Result<String> {
         None => Sealer::in_memory(random_bytes()?),
     };
     let mut changes = Changes::new(&state, &sealer, data);
-    let mut proposed = plan(&changes.of(&config)?, &state, &sealer)?;
+    let mut proposed = plan::unchecked(&changes.of(&config)?, &state, &sealer)?;
     proposed.dry_run(&mut engine)?;
     proposed.steps.extend(price_models::steps(&config.venue, &state, node_link::now()));
     let mut kept = None;
     if changes.kept() > 0 {
-        kept = Some(plan(&config, &VenueState::of(&engine), &sealer)?);
+        kept = Some(plan::unchecked(&config, &VenueState::of(&engine), &sealer)?);
     }
     let mut removed = Vec::new();
     if settings.config.is_some() {
@@ -174,6 +176,15 @@ pub(crate) fn load_with_names(
     settings: &arguments::Settings,
     names: config::Names,
 ) -> Result<Config> {
+    let flags = flags_of(settings)?;
+    let config =
+        config::load_with_names(settings.config.as_deref(), config::environment(), &flags, names)?;
+    crate::logging::set_format(config.local.log_format);
+    Ok(config)
+}
+
+/// The keys and values of `--set` and `--data`.
+fn flags_of(settings: &arguments::Settings) -> Result<Vec<(String, String)>> {
     let mut flags = Vec::new();
     for set in &settings.set {
         let (key, value) =
@@ -187,10 +198,7 @@ pub(crate) fn load_with_names(
     if let Some(data) = &settings.data {
         flags.push(("data.directory".to_owned(), data.display().to_string()));
     }
-    let config =
-        config::load_with_names(settings.config.as_deref(), config::environment(), &flags, names)?;
-    crate::logging::set_format(config.local.log_format);
-    Ok(config)
+    Ok(flags)
 }
 
 pub(crate) fn node_options(local: &Local) -> Result<NodeOptions> {

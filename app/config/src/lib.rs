@@ -49,7 +49,7 @@ pub use source::{ConfigError, EffectiveValue, FileLocation, Source};
 pub use venue::{Account, Deposit, Fees, Instrument, Key, Limits, RateLimit, Risk, Venue};
 
 use local::Layers;
-use reader::{Document, Section};
+use reader::{Document, Section, Shown};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -91,7 +91,7 @@ pub struct Config {
 /// It reads nothing else: a key that names another file is rejected.
 pub fn parse(text: &str, name: &str) -> Result<Config, ConfigError> {
     let reject = |path: &Path| Err(format!("{} cannot be read from here", path.display()));
-    read(Some((text, name)), [], &[], &reject, Names::OfFile)
+    read(Some((text, name)), [], &[], &reject, Names::OfFile, Shown::All)
 }
 
 /// Returns the text of a file with these tables. `Table::to_string` gives the same, but takes quadratic time.
@@ -109,18 +109,29 @@ pub fn load(
     variables: impl IntoIterator<Item = (String, String)>,
     flags: &[(String, String)],
 ) -> Result<Config, ConfigError> {
-    load_with_names(file, variables, flags, Names::OfFile)
+    load_file(file, variables, flags, Names::OfFile, Shown::All)
 }
 
-/// Like [`load`], for a file that may be used with the demo or with other markets.
+/// Like [`load`], for a file that may be used with the demo or with other markets. [`Config::effective`] lacks the
+/// values of instruments.
 pub fn load_with_names(
     file: Option<&Path>,
     variables: impl IntoIterator<Item = (String, String)>,
     flags: &[(String, String)],
     names: Names,
 ) -> Result<Config, ConfigError> {
+    load_file(file, variables, flags, names, Shown::WithoutInstruments)
+}
+
+fn load_file(
+    file: Option<&Path>,
+    variables: impl IntoIterator<Item = (String, String)>,
+    flags: &[(String, String)],
+    names: Names,
+    shown: Shown,
+) -> Result<Config, ConfigError> {
     let Some(path) = file else {
-        return read(None, variables, flags, &|_| Err("no file".to_string()), names);
+        return read(None, variables, flags, &|_| Err("no file".to_string()), names, shown);
     };
     let name = path.display().to_string();
     let bytes = read_bounded(path, CONFIG_BYTES_MAX).map_err(|what| {
@@ -143,7 +154,7 @@ pub fn load_with_names(
         read_bounded(&path, gateway_core::exchange_info::EXCHANGE_INFO_BYTES_MAX)
             .map_err(|what| format!("{}: {what}", path.display()))
     };
-    read(Some((&text, &name)), variables, flags, &read_file, names)
+    read(Some((&text, &name)), variables, flags, &read_file, names, shown)
         .map_err(|wrong| wrong_file.unwrap_or(wrong))
 }
 
@@ -175,12 +186,14 @@ fn read(
     flags: &[(String, String)],
     read_file: venue::ReadFile<'_>,
     names: Names,
+    shown: Shown,
 ) -> Result<Config, ConfigError> {
     let mut layers = Layers::new();
     let mut venue = venue::default_venue();
     let (mut values, mut fault_rules) = (Vec::new(), Vec::new());
     if let Some((text, name)) = file {
-        let document = Document::new(name, text.strip_prefix('\u{feff}').unwrap_or(text));
+        let mut document = Document::new(name, text.strip_prefix('\u{feff}').unwrap_or(text));
+        document.shown = shown;
         let table = document.parse()?;
         let mut top = Section::top(&document, &table);
         layers.file(&mut top)?;

@@ -124,8 +124,13 @@ impl std::error::Error for PlanError {}
 
 /// Compares the configuration with the state.
 pub fn plan(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
+    unchecked(config, state, sealer)?.checked(state)
+}
+
+/// Like [`plan`], without the memory of a scratch engine, for a caller that makes [`Plan::dry_run`] on its own engine.
+pub fn unchecked(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
     check_names(&[&config.venue], state)?;
-    compare(config, &[], state, sealer)?.checked(state)
+    compare(config, &[], state, sealer)
 }
 
 /// Like [`plan`], for a configuration on top of the demo's. The demo's contracts and deposits come last, because

@@ -22,6 +22,14 @@ const INSTRUMENT_SYNONYMS: [&str; 4] = ["symbol", "stock", "pair", "market"];
 
 pub(crate) type Result<T> = std::result::Result<T, ConfigError>;
 
+/// The values that are kept as text, for `config show`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shown {
+    All,
+    /// An instrument has dozens, which take more memory than the instrument itself.
+    WithoutInstruments,
+}
+
 /// One file and what was read of it.
 pub(crate) struct Document<'d> {
     name: Arc<str>,
@@ -31,6 +39,7 @@ pub(crate) struct Document<'d> {
     /// tens of thousands of values.
     counted: Cell<(usize, usize)>,
     noted: RefCell<Vec<EffectiveValue>>,
+    pub(crate) shown: Shown,
 }
 
 impl<'d> Document<'d> {
@@ -38,7 +47,7 @@ impl<'d> Document<'d> {
         let line_starts = std::iter::once(0).chain(text.match_indices('\n').map(|it| it.0 + 1));
         let noted = RefCell::new(Vec::new());
         let (line_starts, counted) = (line_starts.collect(), Cell::default());
-        Document { name: name.into(), text, line_starts, counted, noted }
+        Document { name: name.into(), text, line_starts, counted, noted, shown: Shown::All }
     }
 
     pub(crate) fn parse(&self) -> Result<Spanned<DeTable<'d>>> {
@@ -62,6 +71,9 @@ impl<'d> Document<'d> {
     }
 
     fn note(&self, key: &str, value: String, source: Source) {
+        if self.shown == Shown::WithoutInstruments && key.starts_with("instrument.") {
+            return;
+        }
         self.noted.borrow_mut().push(EffectiveValue { key: key.to_string(), value, source });
     }
 
