@@ -70,7 +70,7 @@ fn prints_its_addresses(setting: &Setting, server: &Server) {
     let path = setting.data().join("demo.env");
     let text = fs::read_to_string(&path).unwrap();
     let mut names: Vec<&str> = text.lines().map(|line| line.split_once('=').unwrap().0).collect();
-    // These depend on the environment. The suite `drills` tests them.
+    // These depend on the environment. The suite `data_folder` tests them.
     names.retain(|name| !name.eq_ignore_ascii_case("no_proxy"));
     assert_eq!(names, NAMES);
     assert!(text.lines().all(|line| !line.ends_with('=')), "{text}");
