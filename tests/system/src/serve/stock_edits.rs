@@ -78,6 +78,7 @@ fn edit_and_restart(seed: u64, has_days: bool) {
     let setting = Setting::bare(folder.path()).with(&["--config", path.to_str().unwrap()]);
     let mut random = Random::new(seed);
     let mut is_edited = [false; EDITS.len()];
+    let mut has_added_stock = false;
     let mut day = days((2031, 2, 12)).unwrap();
     for start in 0..STARTS {
         for _ in 0..2 {
@@ -112,7 +113,14 @@ fn edit_and_restart(seed: u64, has_days: bool) {
         let mut plan = command(&["config", "plan", "--config"]);
         let plan = plan.arg(&path).arg("--data").arg(setting.data()).output().unwrap();
         let plan = String::from_utf8(plan.stdout).unwrap();
-        assert_eq!(plan, "nothing to propose: the state is as configured\n", "{context}");
+        has_added_stock |= is_edited[10];
+        let expected = if has_added_stock && !is_edited[10] {
+            "nothing to propose\nno longer in the file, but still in force:\n  \
+             [[instrument]] STK101: to end that, delist it through the admin API\n"
+        } else {
+            "nothing to propose: the state is as configured\n"
+        };
+        assert_eq!(plan, expected, "{context}");
     }
 }
 
