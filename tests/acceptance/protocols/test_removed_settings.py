@@ -34,7 +34,13 @@ CASES = [
     ("tables", "[server]\nidempotency_window_s = 5", "", "idempotency_window_s", "[server]\nidempotency_window_s = 0"),
     ("tables", '[[account]]\nname = "bob"', "", "[[account]] bob", '[[account]]\nname = "bob"\npermissions = []'),
     ("tables", '[[instrument]]\nsymbols = ["BOLT"]\nquote = "USD"', "", "[[instrument]] BOLT", None),
-    ("tables", '[[contract]]\nsymbol = "BTC.P"\nbase = "BTC"\nquote = "USD"\nreference_price = 5', "", "[[contract]] BTC.P", None),
+    (
+        "tables",
+        '[[contract]]\nsymbol = "BTC.P"\nbase = "BTC"\nquote = "USD"\nreference_price = 5',
+        "",
+        "[[contract]] BTC.P",
+        None,
+    ),
     (
         "account",
         'key = [{ key = "a-key-that-is-long", kind = "hmac", secret = "secret" }]',
