@@ -189,7 +189,8 @@ impl Cluster {
             return false;
         };
         let (node, message) = (*node, Message::parse(&bytes));
-        if let Some(Request { ids, kind }) = connection.handle_message(&message, clocks) {
+        if let Some(Request { ids, mut kind }) = connection.handle_message(&message, clocks) {
+            kind.adapt(&message, &self.nodes[node].market, RULES_VERSION);
             let envelope = (connection.id.number, connection.received());
             match kind {
                 RequestKind::Status(it) => connection
