@@ -1,9 +1,7 @@
 //! Message boundaries in a stream of bytes.
 
-use crate::SOH;
+use crate::{SOH, Version};
 
-/// The bytes that every message begins with, up to the digits of BodyLength.
-pub(crate) const PREFIX: &[u8] = b"8=FIX.4.4\x019=";
 /// The length of `10=000` and its separator.
 pub(crate) const TRAILER_LENGTH: usize = 7;
 /// BodyLength may be padded with zeros to this many digits.
@@ -12,7 +10,7 @@ const LENGTH_DIGITS_MAX: usize = 10;
 /// The reason why received bytes do not begin with a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FrameError {
-    /// They do not begin with `8=FIX.4.4` and the tag of BodyLength.
+    /// They do not begin with the expected BeginString and the tag of BodyLength.
     BeginString,
     /// BodyLength is not a number, or CheckSum does not follow the body.
     BodyLength,
@@ -22,10 +20,21 @@ pub enum FrameError {
     CheckSum { length: usize },
 }
 
-/// Returns the length of the message at the start of `bytes`, or `None` if it is not complete yet.
+/// Returns the length of the FIX 4.4 message at the start of `bytes`, or `None` if it is not complete yet.
+#[inline]
 pub fn next(bytes: &[u8], body_length_max: usize) -> Result<Option<usize>, FrameError> {
-    let Some(rest) = bytes.strip_prefix(PREFIX) else {
-        return if PREFIX.starts_with(bytes) { Ok(None) } else { Err(FrameError::BeginString) };
+    next_of(Version::Fix44, bytes, body_length_max)
+}
+
+/// Like [`next`], for a message of this version.
+pub fn next_of(
+    version: Version,
+    bytes: &[u8],
+    body_length_max: usize,
+) -> Result<Option<usize>, FrameError> {
+    let prefix = version.prefix();
+    let Some(rest) = bytes.strip_prefix(prefix) else {
+        return if prefix.starts_with(bytes) { Ok(None) } else { Err(FrameError::BeginString) };
     };
     let (mut body_length, mut digits) = (0u64, 0);
     loop {
@@ -40,7 +49,7 @@ pub fn next(bytes: &[u8], body_length_max: usize) -> Result<Option<usize>, Frame
         }
     }
     let body_length = usize::try_from(body_length).ok().filter(|it| *it <= body_length_max);
-    let end = PREFIX.len() + digits + 1 + body_length.ok_or(FrameError::TooLong)?;
+    let end = prefix.len() + digits + 1 + body_length.ok_or(FrameError::TooLong)?;
     let length = end + TRAILER_LENGTH;
     match bytes.get(end - 1..length) {
         None => Ok(None),
@@ -53,8 +62,9 @@ pub fn next(bytes: &[u8], body_length_max: usize) -> Result<Option<usize>, Frame
 }
 
 /// Returns how many bytes to drop after an error, so that the rest could begin with a message. It is at least 1.
-pub fn garbled_length(bytes: &[u8]) -> usize {
-    let may_begin = |rest: &[u8]| rest.starts_with(PREFIX) || PREFIX.starts_with(rest);
+pub fn garbled_length(version: Version, bytes: &[u8]) -> usize {
+    let prefix = version.prefix();
+    let may_begin = |rest: &[u8]| rest.starts_with(prefix) || prefix.starts_with(rest);
     (1..bytes.len()).find(|at| may_begin(&bytes[*at..])).unwrap_or(bytes.len().max(1))
 }
 

@@ -13,15 +13,14 @@ pub mod tag;
 #[cfg(test)]
 mod tests;
 pub mod time;
+mod version;
 mod write;
 
 pub use message::{Field, Message, shown};
 pub use number::parse_number;
 pub use reject::{Reject, RejectReason};
-pub use write::{Decimal, Fields, Header, write_integer};
+pub use version::Version;
+pub use write::{Decimal, Fields, Header, write_integer, write_message};
 
 /// The field separator.
 pub const SOH: u8 = 1;
-
-/// The only version that is supported.
-pub const BEGIN_STRING: &str = "FIX.4.4";

@@ -1,4 +1,4 @@
-//! Tag numbers, under their names in FIX 4.4 or in Binance's dictionaries.
+//! Tag numbers, under their names in FIX 4.4, FIX 4.2 or in Binance's dictionaries.
 
 pub const ACCOUNT: u32 = 1;
 pub const AVG_PX: u32 = 6;
@@ -14,6 +14,7 @@ pub const CURRENCY: u32 = 15;
 pub const END_SEQ_NO: u32 = 16;
 pub const EXEC_ID: u32 = 17;
 pub const EXEC_INST: u32 = 18;
+pub const EXEC_TRANS_TYPE: u32 = 20;
 pub const LAST_PX: u32 = 31;
 pub const LAST_QTY: u32 = 32;
 pub const NO_LINES_OF_TEXT: u32 = 33;

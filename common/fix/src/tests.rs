@@ -58,7 +58,7 @@ fn wrong_framing_is_named_and_the_next_message_is_found() {
     ] {
         let stream = [bytes(bad), good.clone()].concat();
         assert_eq!(frame::next(&stream, 100), Err(error), "{bad}");
-        assert_eq!(frame::garbled_length(&stream), bad.len(), "{bad}");
+        assert_eq!(frame::garbled_length(crate::Version::Fix44, &stream), bad.len(), "{bad}");
     }
 }
 

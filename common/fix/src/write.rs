@@ -2,9 +2,10 @@
 
 use protocol::{Amount, Price, Quantity, SCALE, Stamp};
 
-use crate::frame::{PREFIX, checksum};
+use crate::frame::checksum;
 use crate::time::{self, Precision};
-use crate::{SOH, tag};
+use crate::version::PREFIX_LENGTH;
+use crate::{SOH, Version, tag};
 
 /// A number in units of 10^-8.
 pub trait Decimal: Copy {
@@ -152,19 +153,27 @@ pub struct Header<'a> {
 const LENGTH_PLACEHOLDER: &[u8] = b"000";
 
 impl Header<'_> {
-    /// Appends a complete message: this header, the fields that `body` writes, and CheckSum.
+    /// Appends a complete message of FIX 4.4: this header, the fields that `body` writes, and CheckSum.
     #[inline]
     pub fn write(&self, out: &mut Vec<u8>, body: impl FnOnce(&mut Fields<'_>)) {
-        let start = out.len();
-        self.begin(out);
-        body(&mut Fields(out));
-        finish(start, out);
+        self.write_as(Version::Fix44, out, body);
     }
 
-    fn begin(&self, out: &mut Vec<u8>) {
-        out.extend_from_slice(PREFIX);
-        out.extend_from_slice(LENGTH_PLACEHOLDER);
-        out.push(SOH);
+    /// Like [`Header::write`], with the BeginString of this version.
+    #[inline]
+    pub fn write_as(
+        &self,
+        version: Version,
+        out: &mut Vec<u8>,
+        body: impl FnOnce(&mut Fields<'_>),
+    ) {
+        write_message(version, out, |fields| {
+            self.write_fields(fields.0);
+            body(fields);
+        });
+    }
+
+    fn write_fields(&self, out: &mut Vec<u8>) {
         let mut fields = Fields(out);
         fields
             .text(tag::MSG_TYPE, self.msg_type)
@@ -179,9 +188,20 @@ impl Header<'_> {
     }
 }
 
+/// Appends a complete message, whose fields from MsgType on are those that `write` writes.
+#[inline]
+pub fn write_message(version: Version, out: &mut Vec<u8>, write: impl FnOnce(&mut Fields<'_>)) {
+    let start = out.len();
+    out.extend_from_slice(version.prefix());
+    out.extend_from_slice(LENGTH_PLACEHOLDER);
+    out.push(SOH);
+    write(&mut Fields(out));
+    finish(start, out);
+}
+
 /// Fills in BodyLength and appends CheckSum, for the message that begins at `start`.
 fn finish(start: usize, out: &mut Vec<u8>) {
-    let placeholder = start + PREFIX.len()..start + PREFIX.len() + LENGTH_PLACEHOLDER.len();
+    let placeholder = start + PREFIX_LENGTH..start + PREFIX_LENGTH + LENGTH_PLACEHOLDER.len();
     let length = out.len() - placeholder.end - 1;
     if let Ok(length @ 100..1_000) = u32::try_from(length) {
         out[placeholder].copy_from_slice(&[digit(length / 100), digit(length / 10), digit(length)]);

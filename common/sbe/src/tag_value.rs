@@ -57,7 +57,10 @@ impl FrameReader {
     pub fn message(&self) -> fix::Message<'_> {
         let fixed = |tag, value: &'static str| TextField { tag, value: value.as_bytes() };
         let mut fields = Vec::with_capacity(self.fields.len() + 3);
-        fields.extend([fixed(tag::BEGIN_STRING, fix::BEGIN_STRING), fixed(tag::BODY_LENGTH, "0")]);
+        fields.extend([
+            fixed(tag::BEGIN_STRING, fix::Version::Fix44.as_str()),
+            fixed(tag::BODY_LENGTH, "0"),
+        ]);
         let field = |(tag, at): &(u32, Range<usize>)| TextField {
             tag: *tag,
             value: &self.values[at.clone()],

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use accounts::Order;
-use fix::{Message, msg_type};
+use fix::{Message, Version, msg_type};
 use protocol::fix_session::{CompId, FixSessionAction, FixSessionUpdate};
 use protocol::{AccountId, RejectReason, Stamp};
 
@@ -182,7 +182,12 @@ impl Connection {
                 return Some(request);
             }
             Ok(None) => {
-                let text = "This port supports the message types D, F, G, q, H, AF, e and g.";
+                let text = match Version::of(message) {
+                    Version::Fix42 => "This port supports the message types D, F, G, H, e and g.",
+                    Version::Fix44 => {
+                        "This port supports the message types D, F, G, q, H, AF, e and g."
+                    }
+                };
                 session.send(Outgoing::unsupported(number, kind, text));
             }
             Err(reject) => session.send(Outgoing::reject(number, kind, &reject)),

@@ -1,4 +1,4 @@
-//! Standard FIX 4.4 sessions, without I/O (docs/internals/fix-sessions.md).
+//! Standard FIX sessions, without I/O (docs/internals/fix-sessions.md).
 //!
 //! ```text
 //! client → Session → Request → command → log → events → Store → Transmitter → client
@@ -7,12 +7,13 @@
 //!
 //! [`Store`] is a read model that every node builds from the events. It numbers and keeps each message of each
 //! session. A [`Connection`] has a [`Session`], which checks what arrives, and a transmitter, which sends from
-//! the store.
+//! the store. All of them write FIX 4.4, which a [`Rewriter`] translates for a client of FIX 4.2.
 #![deny(clippy::float_arithmetic)]
 
 mod connection;
 mod connection_id;
 mod executed;
+mod fix_4_2;
 mod logon;
 mod market_status;
 mod message;
@@ -24,6 +25,8 @@ mod rejection;
 mod reports;
 mod request;
 mod responses;
+mod rewriter;
+mod routing;
 mod session;
 mod store;
 mod transmitter;
@@ -43,6 +46,7 @@ pub use reports::{ReportedOrders, Reporter, date_text, ord_status, time_in_force
 pub use request::{
     Decimal, NewOrder, OrderChange, OrderIds, OrderReference, Request, RequestIds, RequestKind,
 };
+pub use rewriter::Rewriter;
 pub use session::{Clocks, Output, Session, sequence_number, too_low};
 pub use store::{Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};
 pub use transmitter::Transmit;

@@ -76,7 +76,7 @@ impl<'a> OrderIds<'a> {
 impl<'a> OrderChange<'a> {
     fn parameters(&self, id_names: [&'static str; 2]) -> Parameters<'a> {
         let mut parameters = self.ids.parameters(id_names);
-        parameters.push(("quantity", self.quantity.clone()));
+        parameters.extend(self.quantity.clone().map(|quantity| ("quantity", quantity)));
         parameters.extend(self.price.clone().map(|price| ("price", price)));
         parameters
     }

@@ -2,13 +2,15 @@
 
 use std::borrow::Cow;
 
-use fix::{Message, Reject, RejectReason, msg_type, tag};
+use fix::{Message, Reject, RejectReason, Version, msg_type, tag};
 use marketdata::Market;
 use protocol::command::{CustomerAccount, OrderDetails};
 use protocol::fix_session::FixSessionAction;
+use protocol::number::decimal as decimal_text;
 use protocol::rules::RULES_TRADING_DAYS;
 use protocol::{OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, TimeInForce};
 
+use crate::fix_4_2::{LIMIT_ON_CLOSE, MARKET_ON_CLOSE};
 use crate::market_status::StatusRequest;
 use crate::message::{ECHO_LENGTH_MAX, Outgoing, echoed};
 use crate::modification::Modification;
@@ -134,9 +136,25 @@ pub enum OrderReference<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OrderChange<'a> {
     pub ids: OrderIds<'a>,
-    pub quantity: Decimal<'a>,
+    pub quantity: Option<Decimal<'a>>,
     pub price: Option<Decimal<'a>>,
     pub repeated: Modification,
+    /// It lacks the quantity or the price, as only a request of FIX 4.2 may. See [`OrderChange::complete`].
+    pub is_incomplete: bool,
+}
+
+impl OrderChange<'_> {
+    /// Gives an incomplete request the quantity and the price that its order has.
+    pub fn complete(&mut self, order: Option<&accounts::Order>) -> Result<(), Rejection> {
+        if self.is_incomplete {
+            let order = order.ok_or_else(Rejection::unknown_order)?;
+            self.quantity.get_or_insert_with(|| decimal_text(order.quantity).into());
+            if order.kind.is_limit() {
+                self.price.get_or_insert_with(|| decimal_text(order.price).into());
+            }
+        }
+        Ok(())
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -259,6 +277,13 @@ impl<'a> Request<'a> {
         let Some((msg_type, parse)) = parsers.into_iter().find(|it| it.0 == kind) else {
             return Ok(None);
         };
+        let is_mass_request = matches!(
+            msg_type,
+            msg_type::ORDER_MASS_CANCEL_REQUEST | msg_type::ORDER_MASS_STATUS_REQUEST
+        );
+        if is_mass_request && Version::of(message) == Version::Fix42 {
+            return Ok(None);
+        }
         check_repeats(message)?;
         let kind = match parse(message) {
             Ok(kind) => kind,
@@ -399,6 +424,17 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
     let kind = required_code(message, tag::ORD_TYPE, "123456789ABCDEFGHIJKLMP")?;
     let time_in_force = code(message, tag::TIME_IN_FORCE, "01234567")?;
     let side = self::side(side)?;
+    let (kind, time_in_force) = match (kind, time_in_force) {
+        (MARKET_ON_CLOSE | LIMIT_ON_CLOSE, stated) if Version::of(message) == Version::Fix42 => {
+            if !matches!(stated, None | Some(b'0' | b'7')) {
+                return unsupported(
+                    "An order for the close must have TimeInForce (59) 0, or none.",
+                );
+            }
+            (if kind == MARKET_ON_CLOSE { b'1' } else { b'2' }, Some(b'7'))
+        }
+        stated => stated,
+    };
     let time_in_force = match time_in_force {
         None | Some(b'0') => TimeInForce::Day,
         Some(b'1') => TimeInForce::Gtc,
@@ -519,7 +555,10 @@ fn cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
 fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
     let ids = order_ids(message)?;
     let quantity = decimal(message, tag::ORDER_QTY)?;
-    let quantity = quantity.ok_or_else(|| Reject::missing(tag::ORDER_QTY))?;
+    let is_fix_4_2 = || Version::of(message) == Version::Fix42;
+    if quantity.is_none() && !is_fix_4_2() {
+        return Err(Reject::missing(tag::ORDER_QTY).into());
+    }
     let price = nonzero(message, tag::PRICE)?;
     // A value that cannot be parsed differs from every order's.
     let stop_price = nonzero(message, tag::STOP_PX)?;
@@ -531,9 +570,12 @@ fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
         return unsupported("CashOrderQty (152) cannot change an order. Send OrderQty (38) alone.");
     }
     let details = details(message, time_in_force)?.unwrap_or(OrderDetails::NONE);
-    let time_in_force = message.get(tag::TIME_IN_FORCE).map(|_| time_in_force);
+    let time_in_force = Some(time_in_force).filter(|time_in_force| {
+        *time_in_force == TimeInForce::AtClose || message.get(tag::TIME_IN_FORCE).is_some()
+    });
+    let is_incomplete = (quantity.is_none() || kind.is_limit() && price.is_none()) && is_fix_4_2();
     let repeated = Modification { side, kind, time_in_force, details, stop_price, iceberg };
-    Ok(RequestKind::Modify(OrderChange { ids, quantity, price, repeated }))
+    Ok(RequestKind::Modify(OrderChange { ids, quantity, price, repeated, is_incomplete }))
 }
 
 /// MassCancelRequestType (530) and MassStatusReqType (585).

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use fix::frame::FrameError;
-use fix::{Message, Reject, RejectReason, msg_type, tag};
+use fix::{Message, Reject, RejectReason, Version, msg_type, tag};
 use protocol::{SECOND_NS, Stamp};
 
 use crate::message::{CompIds, ECHO_LENGTH_MAX, Outgoing};
@@ -171,12 +171,14 @@ impl Session {
     }
 
     /// Handles bytes that are not a message. Most are ignored, and the next message shows the gap.
-    pub fn handle_garbled(&mut self, error: FrameError, bytes: &[u8]) {
+    pub fn handle_garbled(&mut self, error: FrameError, bytes: &[u8], version: Version) {
+        let version = version.as_str();
         match error {
             FrameError::BeginString
-                if bytes.starts_with(b"8=FIX") && !bytes.starts_with(b"8=FIX.4.4\x01") =>
+                if bytes.starts_with(b"8=FIX")
+                    && !bytes.starts_with(format!("8={version}\x01").as_bytes()) =>
             {
-                self.logout("BeginString (8) must be FIX.4.4.")
+                self.logout(&format!("BeginString (8) must be {version}."))
             }
             FrameError::TooLong if self.is_active() => {
                 let (start, text) =

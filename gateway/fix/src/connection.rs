@@ -9,8 +9,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use fix::Message;
 use fix::frame::FrameError;
+use fix::{Message, Version};
+use fix_sessions::Rewriter;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::{OrderGuard, is_slice_over};
@@ -72,6 +73,16 @@ async fn stopped(gateway: &Gateway) {
     let _ = gateway.stopping.clone().wait_for(|stop| *stop).await;
 }
 
+/// Shows the rewriter a received message. A connection of FIX 4.4 gets one with its first sub-id.
+#[inline]
+fn note_route(rewriter: &mut Option<Rewriter>, core: &OrderGuard<'_>, message: &Message<'_>) {
+    if rewriter.is_some()
+        || Rewriter::is_needed_for(message) && dialect::is_for_standard_fix(core, message)
+    {
+        rewriter.get_or_insert_with(|| Rewriter::new(Version::Fix44)).note(message);
+    }
+}
+
 /// The state of one connection.
 struct Task<'a> {
     fix: &'a Fix,
@@ -86,6 +97,8 @@ struct Task<'a> {
     /// The bytes that were taken from the outbox, and how many of them are written.
     output: Vec<u8>,
     written: usize,
+    /// `None` unless the client speaks FIX 4.2 or sends sub-ids. Fault rules see the messages before it does.
+    rewriter: Option<Rewriter>,
     /// `None` unless fault injection is enabled.
     interceptor: Option<FixInterceptor>,
     /// When the next message that fault rules hold back is due.
@@ -145,6 +158,7 @@ impl<'a> Task<'a> {
             input: Input::new(gateway.options.request_bytes_max),
             output: Vec::new(),
             written: 0,
+            rewriter: None,
             session: None,
             rejection,
             progress: ReadProgress::All,
@@ -315,20 +329,30 @@ impl<'a> Task<'a> {
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
     fn handle_next_frame(&mut self, core: &mut OrderGuard<'_>) -> Result<bool, EndReason> {
         let (is_sbe, unread) = (self.input.is_sbe(), self.input.unread());
+        let version = self.input.version().unwrap_or_default();
+        if version == Version::Fix42 && self.rewriter.is_none() {
+            self.rewriter = Some(Rewriter::new(version));
+        }
         let held = self.next_intercepted(core);
         let frame = held.as_deref().map(Ok).or_else(|| self.input.next_frame());
         let Some(frame) = frame else { return Ok(false) };
         if let (None, Ok(bytes), Some(interceptor)) = (&held, frame, &mut self.interceptor)
             && interceptor.wants_input()
         {
+            if !is_sbe {
+                note_route(&mut self.rewriter, core, &Message::parse(bytes));
+            }
             interceptor.receive(core, bytes);
             return Ok(true);
         }
         let message = frame.ok().filter(|_| !is_sbe).map(Message::parse);
+        if let (None, Some(message)) = (&held, &message) {
+            note_route(&mut self.rewriter, core, message);
+        }
         if self.session.is_none() {
             let first = message.as_ref();
             self.session =
-                dialect::open(self.fix, core, &self.client, first, self.rejection.take());
+                dialect::open(self.fix, core, &self.client, version, first, self.rejection.take());
             self.session.iter().for_each(|(_, counts)| counts.opened.increment());
         }
         let (session, counts) = self.session.as_mut().ok_or(Some(Close::LoggedOut))?;
@@ -451,6 +475,15 @@ impl<'a> Task<'a> {
     /// Moves the queued messages to `output`. All output passes here. With `is_last`,
     /// fault rules hold nothing back.
     fn take_output(&mut self, is_last: bool) -> Forwarded {
+        let start = self.output.len();
+        let forwarded = self.take_due(is_last);
+        if let Some(rewriter) = &self.rewriter {
+            rewriter.rewrite(&mut self.output, start);
+        }
+        forwarded
+    }
+
+    fn take_due(&mut self, is_last: bool) -> Forwarded {
         let (outbox, output) = (&self.client.outbox, &mut self.output);
         let Some(interceptor) = self.interceptor.as_mut().filter(|it| it.is_engaged()) else {
             return outbox.take(output).map_or(Forwarded::Continue(None), Forwarded::Close);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use fix::{Message, tag};
+use fix::{Message, Version, tag};
 use fix_sessions::Store;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
@@ -47,18 +47,23 @@ impl Fix {
     }
 }
 
+/// Whether a message is addressed to standard FIX.
+pub(crate) fn is_for_standard_fix(core: &OrderGuard<'_>, message: &Message<'_>) -> bool {
+    message.get(tag::TARGET_COMP_ID) == Some(core.state.shared.options.fix.comp_id.as_bytes())
+}
+
 /// Creates the session for a connection's first message; `None` if that was garbled. With `rejection`, the
 /// connection cannot be served. Returns `None` if the connection has been rejected.
 pub(crate) fn open(
     fix: &Fix,
     core: &mut OrderGuard<'_>,
     client: &Client,
+    version: Version,
     first: Option<&Message<'_>>,
     rejection: Option<ApiError>,
 ) -> Option<(Box<dyn Session>, Arc<Counts>)> {
     let Metrics { binance, standard } = fix.metrics.clone();
-    let comp_id = core.state.shared.options.fix.comp_id.as_bytes();
-    let Some(first) = first.filter(|it| it.get(tag::TARGET_COMP_ID) == Some(comp_id)) else {
+    if version == Version::Fix44 && !first.is_some_and(|first| is_for_standard_fix(core, first)) {
         let session = BinanceSession::new(
             fix.binance.clone(),
             client.clone(),
@@ -66,6 +71,18 @@ pub(crate) fn open(
             rejection,
         );
         return Some((Box::new(session), binance));
+    }
+    let Some(first) = first else {
+        let garbled = ApiError::new(-1000, "BodyLength (9) or CheckSum (10) is wrong.");
+        standard::log_on(
+            &fix.standard,
+            core,
+            client,
+            &standard,
+            &Message::default(),
+            Some(garbled),
+        );
+        return None;
     };
     let session = standard::log_on(&fix.standard, core, client, &standard, first, rejection)?;
     Some((session, standard))

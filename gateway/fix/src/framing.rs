@@ -1,6 +1,6 @@
 //! The message boundaries of the tag-value encoding and of FIX SBE, for TLS.
 
-use fix::{SOH, parse_number};
+use fix::{SOH, Version, parse_number};
 use gateway_core::wire::framing::Framing;
 
 /// Binance's Python client reads 4,096 bytes at a time, and loses a message that is cut there.
@@ -9,7 +9,6 @@ pub(crate) const FRAMING: Framing = Framing { is_plain, message_length, record_b
 const TLS_HANDSHAKE: u8 = 0x16;
 /// The two bytes after the length of a FIX SBE frame.
 const SBE_ENCODING: [u8; 2] = [0x50, 0xEB];
-const TEXT_PREFIX: &[u8] = b"8=FIX.4.4\x019=";
 const TEXT_TRAILER: &[u8] = b"10=000\x01";
 
 /// The length of a FIX SBE frame may begin with the same byte as TLS.
@@ -25,10 +24,11 @@ pub(crate) fn message_length(bytes: &[u8]) -> Option<usize> {
     if bytes.get(4..6)? == SBE_ENCODING {
         return Some(u32::from_le_bytes(*bytes.first_chunk()?) as usize).filter(|it| *it > 0);
     }
-    let rest = bytes.strip_prefix(TEXT_PREFIX)?;
+    let prefix = Version::at_start_of(bytes).prefix();
+    let rest = bytes.strip_prefix(prefix)?;
     let digits = rest.iter().position(|it| *it == SOH)?;
     let body = usize::try_from(parse_number(&rest[..digits])?).ok()?;
-    body.checked_add(TEXT_PREFIX.len() + digits + 1 + TEXT_TRAILER.len())
+    body.checked_add(prefix.len() + digits + 1 + TEXT_TRAILER.len())
 }
 
 #[cfg(test)]
@@ -46,6 +46,7 @@ mod tests {
     #[test]
     fn the_length_of_a_message_is_known_from_its_header() {
         assert_eq!(message_length(b"8=FIX.4.4\x019=5\x01"), Some(26));
+        assert_eq!(message_length(b"8=FIX.4.2\x019=5\x01"), Some(26));
         assert_eq!(message_length(b"8=FIX.4.4\x019=5"), None);
         assert_eq!(message_length(b"\x16\x01\x00\x00\x50\xeb"), Some(278));
     }

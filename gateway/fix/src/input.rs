@@ -3,7 +3,10 @@
 use std::io;
 
 use fix::frame::{self, FrameError};
+use fix::{Message, Version, tag};
 use tokio::io::{AsyncRead, AsyncReadExt};
+
+use crate::binance;
 
 /// The buffer starts with the first size, and grows to the second for a client that fills it.
 const BUFFER_BYTES_MIN: usize = 2 * 1024;
@@ -17,6 +20,8 @@ pub(crate) struct Input {
     body_length_max: usize,
     /// Whether the messages are FIX SBE; `None` until the first bytes tell.
     is_sbe: Option<bool>,
+    /// `None` until the first message tells.
+    version: Option<Version>,
 }
 
 impl Input {
@@ -26,6 +31,7 @@ impl Input {
             start: 0,
             body_length_max,
             is_sbe: None,
+            version: None,
         }
     }
 
@@ -41,7 +47,14 @@ impl Input {
         self.bytes.reserve(if grows { 2 * capacity } else { BUFFER_BYTES_MIN / 2 });
         let count = socket.read_buf(&mut self.bytes).await?;
         self.is_sbe = self.is_sbe.or_else(|| begins_sbe(&self.bytes));
+        if self.version.is_none() {
+            self.version = first_version(&self.bytes, self.body_length_max);
+        }
         Ok(count > 0)
+    }
+
+    pub(crate) fn version(&self) -> Option<Version> {
+        self.version
     }
 
     pub(crate) fn is_sbe(&self) -> bool {
@@ -53,11 +66,12 @@ impl Input {
         if self.is_sbe? {
             return self.next_sbe_frame();
         }
+        let version = self.version?;
         let rest = &self.bytes[self.start..];
-        let found = frame::next(rest, self.body_length_max).transpose()?;
+        let found = frame::next_of(version, rest, self.body_length_max).transpose()?;
         self.start += match found {
             Ok(length) | Err(FrameError::CheckSum { length }) => length,
-            Err(_) => frame::garbled_length(rest),
+            Err(_) => frame::garbled_length(version, rest),
         };
         Some(found.map(|length| &rest[..length]))
     }
@@ -92,6 +106,18 @@ impl Input {
     pub(crate) fn clear(&mut self) {
         self.start = self.bytes.len();
     }
+}
+
+/// Returns the version in which a connection is read and answered. Binance FIX has only FIX 4.4, and rejects another.
+fn first_version(bytes: &[u8], body_length_max: usize) -> Option<Version> {
+    let version = Version::at_start_of(bytes);
+    let first = match frame::next_of(version, bytes, body_length_max) {
+        Ok(length) => &bytes[..length?],
+        Err(_) => bytes,
+    };
+    let is_for_binance =
+        || Message::parse(first).get(tag::TARGET_COMP_ID) == Some(binance::COMP_ID.as_bytes());
+    Some(if version == Version::Fix42 && is_for_binance() { Version::Fix44 } else { version })
 }
 
 /// Whether the first bytes are a framing header, also one with a wrong encoding type.

@@ -1,4 +1,4 @@
-//! The FIX API of the gateway: three ports, each of which speaks Binance FIX and standard FIX 4.4.
+//! The FIX API of the gateway: three ports, each of which speaks Binance FIX and standard FIX 4.2 and 4.4.
 //!
 //! ```text
 //! accept → connection → dialect → a Session → command → core … events → outbox → connection

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use binance_api::endpoint::Caller;
-use fix::{Message, tag};
+use fix::{Message, Version, tag};
 use fix_sessions::{CompIds, Logon};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
@@ -37,8 +37,10 @@ pub(crate) fn log_on(
 ) -> Option<Box<dyn Session>> {
     let comp_id = |text: &str| CompId::new(text).unwrap_or_default();
     let sender = message.required(tag::SENDER_COMP_ID).ok().filter(|it| !comp_id(it).is_empty());
+    // An engine ignores a rejection that comes from another party than it has addressed.
+    let target = message.required(tag::TARGET_COMP_ID).ok().filter(|id| !comp_id(id).is_empty());
     let comp_ids = CompIds {
-        exchange: comp_id(&core.state.shared.options.fix.comp_id),
+        exchange: comp_id(target.unwrap_or(&core.state.shared.options.fix.comp_id)),
         client: comp_id(sender.unwrap_or("UNKNOWN")),
     };
     let started = client.admit(core, rejection);
@@ -64,6 +66,10 @@ fn start(
     comp_ids: CompIds,
     message: &Message<'_>,
 ) -> Result<Box<dyn Session>, String> {
+    let own_id = &core.state.shared.options.fix.comp_id;
+    if message.get(tag::TARGET_COMP_ID) != Some(own_id.as_bytes()) {
+        return Err(format!("TargetCompID (56) must be {own_id}, or set fix.comp_id to yours."));
+    }
     if !client.is_tls && !client.is_local {
         return Err(
             "A Logon contains a secret, so from another machine it needs TLS (tls.mode).".into()
@@ -77,6 +83,7 @@ fn start(
         counts: Arc::clone(counts),
         caller,
         comp_ids,
+        version: Version::of(message),
         messages_max: is_limited.then_some(MESSAGES_MAX),
     };
     Ok(match client.role {

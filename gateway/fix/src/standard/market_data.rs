@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use fix::frame::FrameError;
-use fix::{Message, msg_type, tag};
+use fix::{Message, Version, msg_type, tag};
 use fix_sessions::{Logon, Outgoing, Output, StatusRequest, Transmit, sequence_number};
 use gateway_core::gateway::OrderGuard;
 use gateway_core::wire::fairness::Fault;
@@ -104,6 +104,13 @@ impl MarketDataSession {
     }
 }
 
+const fn supported_types(version: Version) -> &'static str {
+    match version {
+        Version::Fix42 => "This port supports the message types V, e and g.",
+        Version::Fix44 => "This port supports the message types V, x, e and g.",
+    }
+}
+
 impl Session for MarketDataSession {
     fn thread(&self) -> Thread {
         Thread::Writer
@@ -126,7 +133,11 @@ impl Session for MarketDataSession {
             self.session.reset(sequence_number(message, tag::MSG_SEQ_NUM).unwrap_or(1));
         }
         let number = self.session.handle_message(message, clocks(core, received_at));
+        let version = self.sender.admitted.version;
         let rejection = number.and_then(|number| match message.msg_type() {
+            kind @ msg_type::SECURITY_LIST_REQUEST if version == Version::Fix42 => {
+                Some(Outgoing::unsupported(number, kind, supported_types(version)))
+            }
             kind @ (msg_type::MARKET_DATA_REQUEST | msg_type::SECURITY_LIST_REQUEST) => {
                 let reject = self.api.market_data.handle(core, &self.subscriber, message).err()?;
                 Some(Outgoing::reject(number, kind, &reject))
@@ -139,11 +150,7 @@ impl Session for MarketDataSession {
                     .err()?;
                 Some(Outgoing::reject(number, kind, &reject))
             }
-            kind => Some(Outgoing::unsupported(
-                number,
-                kind,
-                "This port supports the message types V, x, e and g.",
-            )),
+            kind => Some(Outgoing::unsupported(number, kind, supported_types(version))),
         });
         let fault = rejection.map(|rejection| {
             self.sender.admitted.counts.rejects.increment();
@@ -155,7 +162,7 @@ impl Session for MarketDataSession {
     }
 
     fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError, skipped: &[u8]) {
-        self.session.handle_garbled(error, skipped);
+        self.session.handle_garbled(error, skipped, self.sender.admitted.version);
         self.flush();
     }
 

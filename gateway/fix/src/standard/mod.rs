@@ -1,4 +1,4 @@
-//! Standard FIX 4.4 at the gateway. The session rules are in [`fix_sessions`]; this module connects them to the
+//! Standard FIX at the gateway. The session rules are in [`fix_sessions`]; this module connects them to the
 //! core, the checks of orders and the send queue.
 
 mod connections;

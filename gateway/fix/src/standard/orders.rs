@@ -86,10 +86,12 @@ pub(super) fn run(
         _ if shared.admitted.client.role == Role::DropCopy => Err(Rejection::unsupported(
             "A drop copy session cannot trade. Use the order entry port.",
         )),
-        kind => endpoint_of(&kind, &ids, from).and_then(|endpoint| {
-            let changed = match &kind {
+        mut kind => endpoint_of(&kind, &ids, from).and_then(|endpoint| {
+            let changed = match &mut kind {
                 RequestKind::Modify(change) => {
-                    change.repeated.check(orders.of(&ids).as_deref(), core.state.rules_version)?
+                    let order = orders.of(&ids);
+                    change.complete(order.as_deref())?;
+                    change.repeated.check(order.as_deref(), core.state.rules_version)?
                 }
                 _ => None,
             };

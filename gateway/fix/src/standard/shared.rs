@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use binance_api::endpoint::Caller;
-use fix::msg_type;
+use fix::{Version, msg_type};
 use fix_sessions::{Clocks, CompIds, Connection, StatusSubscriptions, Store, Transmit};
 use gateway_core::state::OrderCore;
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -29,6 +29,7 @@ pub(super) struct Admitted {
     pub(super) counts: Arc<Counts>,
     pub(super) caller: Caller,
     pub(super) comp_ids: CompIds,
+    pub(super) version: Version,
     pub(super) messages_max: Option<u32>,
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fix::frame::FrameError;
-use fix::{Message, msg_type, tag};
+use fix::{Message, Version, msg_type, tag};
 use fix_sessions::{Connection, ConnectionId, Logon, Update};
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::disconnect::DisconnectProtection;
@@ -276,9 +276,15 @@ fn must_wait_for_views(
     connections: &Connections,
     applied: Sequence,
 ) -> bool {
-    if message.msg_type() == msg_type::ORDER_MASS_CANCEL_REQUEST
-        && (message.get(tag::SIDE).is_some() || is_resend(message))
-    {
+    let needs_all_earlier = match message.msg_type() {
+        msg_type::ORDER_MASS_CANCEL_REQUEST => {
+            message.get(tag::SIDE).is_some() || is_resend(message)
+        }
+        // It may keep a price or a quantity that an earlier change has set.
+        msg_type::ORDER_CANCEL_REPLACE_REQUEST => Version::of(message) == Version::Fix42,
+        _ => false,
+    };
+    if needs_all_earlier {
         let state = own.lock();
         return own.has_pending_requests(&state) || state.recent.last_command > applied;
     }
@@ -406,12 +412,9 @@ impl Session for TradingSession {
     }
 
     fn handle_garbled(&mut self, core: &mut OrderGuard<'_>, error: FrameError, skipped: &[u8]) {
-        self.shared()
-            .lock()
-            .connection
-            .session()
-            .into_iter()
-            .for_each(|it| it.handle_garbled(error, skipped));
+        if let Some(session) = self.shared().lock().connection.session() {
+            session.handle_garbled(error, skipped, self.shared().admitted.version);
+        }
         self.flush(core, true);
     }
 

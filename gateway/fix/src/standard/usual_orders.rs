@@ -48,7 +48,9 @@ pub(super) fn try_send(
         }
         RequestKind::Modify(change) => {
             let order = orders.named(change.ids.order, &mut state.open_orders)?;
-            if change.repeated.check(Some(order), core.state.rules_version) != Ok(None) {
+            if change.is_incomplete
+                || change.repeated.check(Some(order), core.state.rules_version) != Ok(None)
+            {
                 return None;
             }
             (change.ids.symbol, modify(change, order)?)
@@ -153,7 +155,7 @@ fn modify(change: &OrderChange<'_>, order: &Order) -> Option<TypedFields> {
         client_order_id: name,
         new_client_order_id: Some(new_name).filter(|name| *name != order.client_order_id)?,
         price: Price(change.price.as_deref().map_or(Some(0), parse_amount)?),
-        quantity: Quantity(parse_amount(&change.quantity)?),
+        quantity: Quantity(parse_amount(change.quantity.as_deref()?)?),
     };
     Some(TypedFields::Modify { command, is_reduction: is_reduction(&command, order) })
 }

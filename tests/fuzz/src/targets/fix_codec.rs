@@ -62,7 +62,7 @@ pub fn fix_codec(data: &[u8]) {
 fn frames(mut rest: &[u8]) {
     while let Some(found) = frame::next(rest, BODY_LENGTH_MAX).transpose() {
         note(found.map(drop).map_err(|it| std::mem::discriminant(&it)));
-        let length = found.unwrap_or_else(|_| frame::garbled_length(rest));
+        let length = found.unwrap_or_else(|_| frame::garbled_length(fix::Version::Fix44, rest));
         assert!((1..=rest.len()).contains(&length));
         if found.is_ok() {
             check_frame(&rest[..length]);

@@ -38,7 +38,7 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fix.comp_id",
         default: "OUTCRY",
-        about: "TargetCompID that selects standard FIX 4.4. `SPOT` selects Binance FIX.",
+        about: "TargetCompID that selects standard FIX. `SPOT` selects Binance FIX.",
         value: Text("1 to 16 letters, digits, _ and -, but not SPOT", |local, text| {
             is_comp_id(text).then(|| text.clone_into(&mut local.gateway.fix.comp_id))
         }),

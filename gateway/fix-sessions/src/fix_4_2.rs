@@ -1,0 +1,118 @@
+//! Translates the fields of a message that is sent from FIX 4.4 to FIX 4.2.
+//!
+//! The log and the store have only FIX 4.4. Every node counts the messages, so each one becomes exactly one.
+
+use fix::{Field, Fields, Message, msg_type, parse_number, tag};
+use protocol::CloseReason;
+
+use crate::reports::exec_type;
+
+/// Values of ExecType (150) and OrdStatus (39).
+const NEW: u8 = b'0';
+const PARTIALLY_FILLED: u8 = b'1';
+const FILLED: u8 = b'2';
+const CANCELED: u8 = b'4';
+const EXPIRED: u8 = b'C';
+
+/// Values of OrdType (40) that stand for TimeInForce (59) 7.
+pub(crate) const MARKET_ON_CLOSE: u8 = b'5';
+pub(crate) const LIMIT_ON_CLOSE: u8 = b'B';
+
+/// In FIX 4.2 an order expires only when its time is over. For these reasons it is canceled.
+const CANCELING_REASONS: [CloseReason; 4] = [
+    CloseReason::ImmediateOrCancel,
+    CloseReason::FillOrKill,
+    CloseReason::NoLiquidity,
+    CloseReason::Exchange,
+];
+
+/// FIX 4.2 ends with this tag.
+const TAG_MAX: u32 = 446;
+
+/// Writes the fields of a message from MsgType on. They may be written in several parts.
+pub(crate) fn write(message: &Message<'_>, part: &[Field<'_>], out: &mut Fields<'_>) {
+    let kind = message.msg_type();
+    let part = part.iter().filter(|field| field.tag <= TAG_MAX);
+    match kind {
+        msg_type::EXECUTION_REPORT => part.for_each(|field| write_of_report(message, field, out)),
+        msg_type::ORDER_MASS_CANCEL_REPORT => part.for_each(|field| write_as_news(field, out)),
+        _ => part.for_each(|field| write_of_other(kind, field, out)),
+    }
+}
+
+fn write_of_report(report: &Message<'_>, &Field { tag, value }: &Field<'_>, out: &mut Fields<'_>) {
+    let is_for_close = || report.get(tag::TIME_IN_FORCE) == Some(b"7");
+    match (tag, value) {
+        (tag::EXEC_TYPE, &[exec_type]) => write_types(report, exec_type, out),
+        (tag::ORD_STATUS, _) => _ = out.char(tag, ord_status(report)),
+        (tag::ORD_TYPE, b"1") if is_for_close() => _ = out.char(tag, MARKET_ON_CLOSE),
+        (tag::ORD_TYPE, b"2") if is_for_close() => _ = out.char(tag, LIMIT_ON_CLOSE),
+        (tag::ORD_TYPE, b"J") | (tag::TIME_IN_FORCE, b"7") => {}
+        // A rejection repeats the client's side. 7 is "undisclosed".
+        (tag::SIDE, [b'A'..=b'Z']) => _ = out.char(tag, b'7'),
+        // Both mean "broker option".
+        (tag::ORD_REJ_REASON, _) if is_above(value, 8) => _ = out.char(tag, b'0'),
+        (tag::EXEC_RESTATEMENT_REASON, _) if is_above(value, 5) => _ = out.char(tag, b'4'),
+        _ => _ = out.text(tag, value),
+    }
+}
+
+/// Writes ExecTransType and ExecType, and the last fill of a report that is none.
+fn write_types(report: &Message<'_>, exec_type: u8, out: &mut Fields<'_>) {
+    let (transaction, translated) = match (exec_type, ord_status(report)) {
+        (exec_type::ORDER_STATUS, status) => (b'3', status),
+        (exec_type::TRADE, FILLED) => (b'0', FILLED),
+        (exec_type::TRADE, _) => (b'0', PARTIALLY_FILLED),
+        (EXPIRED, status) => (b'0', status),
+        _ => (b'0', exec_type),
+    };
+    out.char(tag::EXEC_TRANS_TYPE, transaction).char(tag::EXEC_TYPE, translated);
+    if exec_type != exec_type::TRADE {
+        out.char(tag::LAST_QTY, b'0').char(tag::LAST_PX, b'0');
+    }
+}
+
+fn ord_status(report: &Message<'_>) -> u8 {
+    let code = |tag| report.get(tag).and_then(<[u8]>::first).copied();
+    let is_canceled = || {
+        let text = report.get(tag::TEXT);
+        CANCELING_REASONS.iter().any(|reason| text == Some(reason.as_str().as_bytes()))
+    };
+    match code(tag::ORD_STATUS).unwrap_or(NEW) {
+        EXPIRED if is_canceled() => CANCELED,
+        // "Replaced" is a status in FIX 4.2, which takes precedence over "new".
+        NEW if code(tag::EXEC_TYPE) == Some(exec_type::REPLACED) => exec_type::REPLACED,
+        status => status,
+    }
+}
+
+/// A session that began in FIX 4.4 may be resent the report of a mass cancel.
+fn write_as_news(&Field { tag, value }: &Field<'_>, out: &mut Fields<'_>) {
+    match tag {
+        tag::MSG_TYPE => _ = out.text(tag, msg_type::NEWS),
+        // Every such report has one.
+        tag::ORDER_ID => {
+            out.text(tag::HEADLINE, "Report of a mass cancel").number(tag::NO_LINES_OF_TEXT, 1);
+            out.text(tag::TEXT, "Only FIX 4.4 has this message.");
+        }
+        tag::CL_ORD_ID | tag::SYMBOL | tag::TRANSACT_TIME | tag::TEXT => {}
+        _ => _ = out.text(tag, value),
+    }
+}
+
+fn write_of_other(kind: &str, &Field { tag, value }: &Field<'_>, out: &mut Fields<'_>) {
+    match tag {
+        // "Broker option".
+        tag::CXL_REJ_REASON if is_above(value, 3) => _ = out.char(tag, b'2'),
+        // "Pre-open" becomes "not available for trading".
+        tag::SECURITY_TRADING_STATUS if is_above(value, 20) => _ = out.number(tag, 18),
+        tag::SESSION_REJECT_REASON if is_above(value, 11) => {}
+        tag::TEXT if kind == msg_type::SECURITY_STATUS => {}
+        tag::MD_ENTRY_ID if kind == msg_type::MARKET_DATA_SNAPSHOT => {}
+        _ => _ = out.text(tag, value),
+    }
+}
+
+fn is_above(value: &[u8], highest: u64) -> bool {
+    parse_number(value).is_some_and(|number| number > highest)
+}
