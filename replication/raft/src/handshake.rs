@@ -20,8 +20,8 @@ use std::io::IoSlice;
 use protocol::rules::{
     RULES_BNB, RULES_EPOCHS, RULES_FIX, RULES_FUTURES, RULES_JOINT_PRICES, RULES_LEADER_SLOT,
     RULES_NO_TOUCH_FILLS, RULES_OPERATIONS, RULES_PRICE_MODELS, RULES_RECORDED_VOLUME,
-    RULES_SOURCE_POSITION, RULES_STOCK_EXCHANGE, RULES_STOCK_OPERATIONS, RULES_STRICT_FUTURES,
-    RULES_SYNTHETIC_BOOK, RULES_TRADING_DAYS, RULES_VARIED_SIZES,
+    RULES_SESSION_PRICES, RULES_SOURCE_POSITION, RULES_STOCK_EXCHANGE, RULES_STOCK_OPERATIONS,
+    RULES_STRICT_FUTURES, RULES_SYNTHETIC_BOOK, RULES_TRADING_DAYS, RULES_VARIED_SIZES,
 };
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
 use ring::hmac;
@@ -36,7 +36,7 @@ const FORMAT: u32 = 1;
 /// The schemas of commands and events in a hello, each with the first version of the rules that needs them. An
 /// older build accepts only those that it knows, so a node sends the oldest that describe its log. Once the log
 /// has newer records, older builds must be kept out.
-const SCHEMAS: [(u32, [u64; 2]); 18] = [
+const SCHEMAS: [(u32, [u64; 2]); 19] = [
     (0, [0x0bad_f552_d55f_e77d, 0x0a68_6262_cd8b_14d6]),
     (RULES_OPERATIONS, [0x9e8a_2189_a386_f149, 0x3a40_fd0f_9462_b527]),
     (RULES_BNB, [0x3772_c95c_2a61_0cbd, 0x8e0a_8b9e_3501_d6c8]),
@@ -56,6 +56,7 @@ const SCHEMAS: [(u32, [u64; 2]); 18] = [
     (RULES_STOCK_EXCHANGE, [0x4d5f_9f68_d97c_08d7, 0xf85e_9b79_3c09_ccfb]),
     (RULES_TRADING_DAYS, [0xdc34_e573_98f8_1592, 0x4a44_33fe_d644_37ee]),
     (RULES_STOCK_OPERATIONS, [COMMAND_SCHEMA, EVENT_SCHEMA]),
+    (RULES_SESSION_PRICES, [!COMMAND_SCHEMA, EVENT_SCHEMA]),
 ];
 pub(crate) const HELLO_LENGTH: usize = 80;
 const PROOF_LENGTH: usize = 32;
