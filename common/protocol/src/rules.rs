@@ -70,6 +70,10 @@ pub const RULES_STOCK_OPERATIONS: u32 = 20;
 /// From this version on, no order of a recorded stock fills outside its candle (docs/internals/rules-stocks.md §50).
 pub const RULES_SESSION_PRICES: u32 = 21;
 
+/// From this version on, a market order can be fill-or-kill (docs/internals/rules.md §3), and the encrypted secret of
+/// a key can include FIX senders.
+pub const RULES_FIX_CLIENTS: u32 = 21;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

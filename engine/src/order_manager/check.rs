@@ -108,7 +108,7 @@ impl Engine {
 
     /// Checks the order's fields and what the instrument allows, and resolves a peg's price (§3.2 to 5).
     pub(crate) fn check_fields(&self, draft: &mut Draft<'_>, market: &Market) -> CheckResult {
-        check_shape(draft, market)?;
+        check_shape(draft, market, self.rules)?;
         check_allowed(draft, market)?;
         match market.day() {
             Some(day) => check_phase(draft, day, self.now)?,
@@ -462,7 +462,7 @@ pub(crate) fn is_usual(draft: &Draft<'_>, market: &Market) -> bool {
 }
 
 /// Checks the order's fields and their combination (§3.2 and 3).
-fn check_shape(draft: &Draft<'_>, market: &Market) -> CheckResult {
+fn check_shape(draft: &Draft<'_>, market: &Market, rules_version: u32) -> CheckResult {
     let (new, terms) = (draft.request, &draft.terms);
     let (kind, price) = (new.kind, new.price);
     let needs_price = kind.is_limit() && !draft.is_pegged();
@@ -480,7 +480,11 @@ fn check_shape(draft: &Draft<'_>, market: &Market) -> CheckResult {
         matches!(kind, OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit)
             || (kind == OrderKind::Market
                 && new.time_in_force == TimeInForce::Ioc
-                && market.day().is_some());
+                && market.day().is_some())
+            || (kind == OrderKind::Market
+                && new.time_in_force == TimeInForce::Fok
+                && new.quantity_unit == QuantityUnit::Base
+                && rules_version >= protocol::rules::RULES_FIX_CLIENTS);
     let combines = (new.quantity_unit == QuantityUnit::Base || kind == OrderKind::Market)
         && (kind.is_limit() || price.is_zero())
         && (kind.is_contingent() || stop.is_zero())
@@ -541,7 +545,9 @@ fn check_status(draft: &Draft<'_>, status: InstrumentStatus) -> CheckResult {
     let new = draft.request;
     let taken_in_auction = || {
         let is_limit = new.kind == OrderKind::Limit && new.time_in_force == TimeInForce::Gtc;
-        let is_market = new.kind == OrderKind::Market && new.quantity_unit == QuantityUnit::Base;
+        let is_market = new.kind == OrderKind::Market
+            && new.quantity_unit == QuantityUnit::Base
+            && new.time_in_force != TimeInForce::Fok;
         status.is_auction() && !draft.has_options && !draft.is_listed && (is_limit || is_market)
     };
     let is_open = status == InstrumentStatus::Trading || taken_in_auction();

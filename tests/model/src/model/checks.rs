@@ -41,7 +41,11 @@ impl Model {
     pub(super) fn check_shape(&self, order: &mut Order) -> CheckResult {
         check_numbers(order)?;
         self.check_time_in_force(order)?;
-        check_combination(order, self.instrument(order.request.instrument).day.is_some())?;
+        check_combination(
+            order,
+            self.instrument(order.request.instrument).day.is_some(),
+            self.rules,
+        )?;
         check_peg(order)?;
         self.check_allowed(order)?;
         self.check_status(order)?;
@@ -83,7 +87,9 @@ impl Model {
         let is_plain = order.terms == OrderTerms::NONE && order.list == OrderListId::NONE;
         let is_taken_by_auctions = match kind {
             OrderKind::Limit => time_in_force == TimeInForce::Gtc,
-            OrderKind::Market => quantity_unit == QuantityUnit::Base,
+            OrderKind::Market => {
+                quantity_unit == QuantityUnit::Base && time_in_force != TimeInForce::Fok
+            }
             _ => false,
         };
         match status {
@@ -268,13 +274,17 @@ fn check_numbers(order: &Order) -> CheckResult {
 }
 
 /// Check 3, all but the peg.
-fn check_combination(order: &Order, has_days: bool) -> CheckResult {
+fn check_combination(order: &Order, has_days: bool, rules: u32) -> CheckResult {
     let Order { request, terms, .. } = order;
     let OrderRequest { kind, time_in_force, quantity_unit, price, stop_price, .. } = *request;
     let is_immediate = matches!(time_in_force, TimeInForce::Ioc | TimeInForce::Fok);
     let has_time_in_force =
         matches!(kind, OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit)
-            || (has_days && kind == OrderKind::Market && time_in_force == TimeInForce::Ioc);
+            || (has_days && kind == OrderKind::Market && time_in_force == TimeInForce::Ioc)
+            || (rules >= 21
+                && kind == OrderKind::Market
+                && time_in_force == TimeInForce::Fok
+                && quantity_unit == QuantityUnit::Base);
     let has_level = terms.peg_level != 0;
     if (quantity_unit == QuantityUnit::Quote && kind != OrderKind::Market)
         || (!price.is_zero() && !kind.is_limit())

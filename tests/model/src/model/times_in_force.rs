@@ -39,7 +39,9 @@ impl Model {
         let suits_auction = match kind {
             _ if order.terms.peg != PegPrice::None || order.list != OrderListId::NONE => false,
             OrderKind::Limit => ![Ioc, Fok].contains(&time_in_force),
-            OrderKind::Market => quantity_unit == QuantityUnit::Base && time_in_force != Ioc,
+            OrderKind::Market => {
+                quantity_unit == QuantityUnit::Base && ![Ioc, Fok].contains(&time_in_force)
+            }
             _ => kind.is_contingent(),
         };
         Err(match time_in_force {
