@@ -7,7 +7,7 @@ use marketdata::Market;
 use protocol::command::{CustomerAccount, OrderDetails};
 use protocol::fix_session::FixSessionAction;
 use protocol::number::decimal as decimal_text;
-use protocol::rules::RULES_TRADING_DAYS;
+use protocol::rules::{RULES_FIX_CLIENTS, RULES_TRADING_DAYS};
 use protocol::{OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, TimeInForce};
 
 use crate::fix_4_2::{LIMIT_ON_CLOSE, MARKET_ON_CLOSE};
@@ -113,6 +113,28 @@ pub struct NewOrder<'a> {
     pub price: Option<Decimal<'a>>,
     pub stop_price: Option<Decimal<'a>>,
     pub iceberg: Option<Decimal<'a>>,
+}
+
+impl NewOrder<'_> {
+    /// Takes "fill or kill" from a market order, because the checks of Binance's API do not allow it. Returns whether
+    /// the order had it, and its command must get it back.
+    pub fn take_market_fill_or_kill(&mut self, rules_version: u32) -> Result<bool, Rejection> {
+        if self.kind != OrderKind::Market || self.time_in_force != Some(TimeInForce::Fok) {
+            return Ok(false);
+        }
+        if self.quote_quantity.is_some() {
+            return Err(Rejection::unsupported(
+                "Fill or kill needs OrderQty (38), and no CashOrderQty (152).",
+            ));
+        }
+        if rules_version < RULES_FIX_CLIENTS {
+            return Err(Rejection::unsupported(
+                "Fill or kill needs a limit price until every node has outcry 0.11.",
+            ));
+        }
+        self.time_in_force = None;
+        Ok(true)
+    }
 }
 
 /// The ids of a request that cancels or changes an order.
@@ -458,7 +480,7 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
         Some(instructions) => with_instructions(kind, time_in_force, instructions)?,
         None => kind,
     };
-    if time_in_force == TimeInForce::Fok && !kind.is_limit() {
+    if time_in_force == TimeInForce::Fok && !kind.is_limit() && kind != OrderKind::Market {
         return unsupported("Fill or kill needs a limit price.");
     }
     unsupported_fields::check_order(message)?;
@@ -504,6 +526,11 @@ pub(crate) fn stated_time_in_force(
     (kind.is_limit() && kind != OrderKind::LimitMaker).then_some(time_in_force)
 }
 
+/// Some engines send the last price with a market order. It is no limit.
+fn limit_price(kind: OrderKind, price: Option<Decimal<'_>>) -> Option<Decimal<'_>> {
+    price.filter(|_| kind != OrderKind::Market)
+}
+
 fn order_ids<'a>(message: &Message<'a>) -> Result<OrderIds<'a>, Reject> {
     let client_order_id = message.required(tag::CL_ORD_ID)?;
     let symbol = message.required(tag::SYMBOL)?;
@@ -540,7 +567,7 @@ fn new_order<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
         details: details(message, time_in_force)?,
         quantity,
         quote_quantity,
-        price,
+        price: limit_price(kind, price),
         stop_price,
         iceberg,
     }))
@@ -569,6 +596,7 @@ fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
     if nonzero(message, tag::CASH_ORDER_QTY)?.is_some() {
         return unsupported("CashOrderQty (152) cannot change an order. Send OrderQty (38) alone.");
     }
+    let price = limit_price(kind, price);
     let details = details(message, time_in_force)?.unwrap_or(OrderDetails::NONE);
     let time_in_force = Some(time_in_force).filter(|time_in_force| {
         *time_in_force == TimeInForce::AtClose || message.get(tag::TIME_IN_FORCE).is_some()

@@ -16,7 +16,9 @@ use gateway_core::wire::fairness::Fault;
 use methods::Method;
 use protocol::command::{MassCancel, ModifyOrder, key_permission};
 use protocol::fix_session::FixSessionAction;
-use protocol::{AccountId, Command, InstrumentId, MassCancelCause, OrderId, Price, Side};
+use protocol::{
+    AccountId, Command, InstrumentId, MassCancelCause, OrderId, Price, Side, TimeInForce,
+};
 use tokio::time::Instant;
 
 use super::pending_order::{PendingOrder, Requester, rejection};
@@ -95,6 +97,12 @@ pub(super) fn run(
                 }
                 _ => None,
             };
+            let is_market_fill_or_kill = match &mut kind {
+                RequestKind::New(order) => {
+                    order.take_market_fill_or_kill(core.state.rules_version)?
+                }
+                _ => false,
+            };
             let request = SessionRequest {
                 endpoint,
                 params: &to_params(kind.parameters()),
@@ -102,7 +110,13 @@ pub(super) fn run(
                 peer: shared.admitted.client.peer,
                 has_weight: false,
                 numbers: Some((connection.id.number, connection.received())),
-                check: &|built| check_modification(built, changed, views),
+                check: &|built| {
+                    if is_market_fill_or_kill {
+                        as_fill_or_kill(built)
+                    } else {
+                        check_modification(built, changed, views)
+                    }
+                },
                 timing: Timing::Deadline(core.state.own_deadline()),
                 received_at: received_at.into_std(),
             };
@@ -239,6 +253,16 @@ fn check_modification(
     }
     let expect = Expect::of_modification(known.is_some_and(|order| is_reduction(command, &order)));
     Ok((changed.map_or((*command).into(), |changed| changed.command(*command).into()), expect))
+}
+
+fn as_fill_or_kill((mut command, expect): (Command, Expect)) -> CommandResult {
+    let request = match &mut command {
+        Command::NewOrder(order) => &mut order.request,
+        Command::NewOrderWithDetails(order) => &mut order.plain.request,
+        _ => return Err(ApiError::new(-1020, "This order cannot be fill or kill.")),
+    };
+    request.time_in_force = TimeInForce::Fok;
+    Ok((command, expect))
 }
 
 fn cancel_everything(_: &OrderState, call: &Call<'_>) -> CommandResult {
