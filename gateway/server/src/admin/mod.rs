@@ -235,6 +235,7 @@ impl Admin<'_> {
             ("GET", ["accounts", name, "kill-switch"]) => self.kill_switch(name),
             ("PUT", ["accounts", name, "kill-switch"]) => self.set_kill_switch(Some(name)).await,
             ("DELETE", ["orders"]) => self.cancel_all().await,
+            ("DELETE", ["orders", id]) => self.cancel_order(id).await,
             ("PUT", ["orders", id]) => self.replace_order(id).await,
             ("POST", ["orders", id, "fill"]) => self.fill_order(id).await,
             ("GET", ["orders", id, "life"]) => self.audit_trail(id).await,

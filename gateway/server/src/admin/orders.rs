@@ -1,11 +1,14 @@
-//! Admin routes for orders: mass cancel, replace, and the audit trail.
+//! Admin routes for orders: cancel, replace, and the audit trail.
 
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::state::ExplainError;
-use protocol::command::{ClientOrderId, MassCancel, ReplaceOrder};
-use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause, OrderId, Price, Quantity};
+use protocol::command::{CancelOrder, ClientOrderId, MassCancel, ReplaceOrder};
+use protocol::{
+    AccountId, CancelRestrictions, Envelope, InstrumentId, MassCancelCause, OrderId, Price,
+    Quantity,
+};
 use serde::Deserialize;
 
 use super::request::{Admin, AdminResult, decimal, find, find_instrument, object, rejection};
@@ -33,6 +36,30 @@ impl Admin<'_> {
                 account: account.unwrap_or(AccountId::NONE),
                 instrument: instrument.transpose()?.unwrap_or(InstrumentId::NONE),
                 cause: MassCancelCause::Administrator,
+            }
+        };
+        let canceled = self.submit(command).await?;
+        Ok(object(|json| json.number_field("canceled", canceled)))
+    }
+
+    /// Cancels one order as its owner would.
+    pub(super) async fn cancel_order(&self, id: &str) -> AdminResult {
+        self.allow_only(&[])?;
+        let id = order_id(id)?;
+        let command = {
+            let core = self.core()?;
+            let order =
+                core.views.accounts.search(id).ok_or_else(|| rejection(404, "no such order"))?;
+            if !order.is_open() {
+                let status = order.status.as_str();
+                return Err(rejection(409, format!("order {} is {status} already", id.0)));
+            }
+            CancelOrder {
+                envelope: Envelope::INTERNAL,
+                account: order.account,
+                instrument: order.instrument,
+                order: id,
+                restrictions: CancelRestrictions::None,
             }
         };
         let canceled = self.submit(command).await?;

@@ -619,6 +619,22 @@
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
   /admin/v1/orders/{id}:
+    delete:
+      operationId: adminCancelOrder
+      tags: [Admin]
+      summary: Cancels one order
+      security: [{ Token: [] }]
+      parameters:
+        - { name: id, in: path, required: true, schema: { $ref: "#/components/schemas/Id" } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/CanceledCount" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
     put:
       operationId: adminReplaceOrder
       tags: [Admin]
