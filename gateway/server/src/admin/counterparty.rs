@@ -10,7 +10,7 @@ use marketdata::Instrument;
 use protocol::command::{CancelOrder, ClientOrderId, NewOrder, OrderRequest};
 use protocol::futures::{NewContractOrder, PositionSide};
 use protocol::{
-    AccountId, CancelRestrictions, Command, Envelope, InstrumentDefinition, InstrumentId,
+    AccountId, Amount, CancelRestrictions, Command, Envelope, InstrumentDefinition, InstrumentId,
     InstrumentStatus, OrderId, OrderKind, Price, Quantity, RejectReason, SCALE, Side, StpMode,
     TimeInForce,
 };
@@ -88,7 +88,7 @@ impl Counterparty {
         price: Price,
         quantity: Quantity,
     ) -> Result<Option<Order>> {
-        self.place(side, price, quantity, TimeInForce::Gtc).await
+        self.place(side, price, quantity, TimeInForce::Gtc, quantity.0.into()).await
     }
 
     /// Places an order that does not rest, for the nearest quantity that the filters allow.
@@ -96,26 +96,28 @@ impl Counterparty {
         &self,
         side: Side,
         price: Price,
-        quantity: u128,
+        wanted: u128,
     ) -> Result<Option<Order>> {
-        let quantity = quantity
-            .next_multiple_of(self.step().into())
-            .min(self.largest_quantity(price).0.into());
+        let quantity =
+            wanted.next_multiple_of(self.step().into()).min(self.largest_quantity(price).0.into());
         self.place(
             side,
             price,
             Quantity(quantity as u64).max(self.smallest_quantity(price)?),
             TimeInForce::Ioc,
+            wanted,
         )
         .await
     }
 
+    /// `wanted` is the quantity of this order and of those that must follow it.
     async fn place(
         &self,
         side: Side,
         price: Price,
         quantity: Quantity,
         time_in_force: TimeInForce,
+        wanted: u128,
     ) -> Result<Option<Order>> {
         let (Counterparty { account, instrument, .. }, envelope) = (self, Envelope::INTERNAL);
         let name = self.read(|views, _| format!("{QUOTE_PREFIX}{}", views.sequence.0))?;
@@ -152,14 +154,51 @@ impl Counterparty {
         {
             return Err(rejection(409, INTERRUPTED));
         }
-        submitted.map_err(|error| {
-            if error.code == -1000 { order_rejected(&error.message) } else { error }
-        })?;
+        match submitted {
+            Err(error)
+                if !self.is_contract
+                    && error == ApiError::plain(RejectReason::InsufficientBalance) =>
+            {
+                return Err(order_rejected(&format!(
+                    "{}: {}",
+                    error.message,
+                    self.lack(&request, wanted)?
+                )));
+            }
+            Err(error) if error.code == -1000 => return Err(order_rejected(&error.message)),
+            submitted => submitted?,
+        };
         self.read(|views, _| {
             views
                 .accounts
                 .find_named(*account, *instrument, &request.client_order_id)
                 .map(|it| it.into_owned())
+        })
+    }
+
+    /// Says what the account needs to trade `wanted` with such spot orders, and what it has.
+    fn lack(&self, order: &OrderRequest, wanted: u128) -> Result<String> {
+        let quantity = wanted.max(order.quantity.0.into());
+        let (asset, needed) = match order.side {
+            Side::Sell => (self.definition.base, quantity.cast_signed()),
+            Side::Buy => {
+                let value = quantity.saturating_mul(order.price.0.into());
+                (self.definition.quote, value.div_ceil(SCALE.into()).cast_signed())
+            }
+        };
+        self.read(|views, _| {
+            let account = views.accounts.account(self.account);
+            let name = account.map_or("", |account| account.name.as_str());
+            let mut balances = account.into_iter().flat_map(|account| account.all_balances());
+            let held = balances.find(|(id, _)| views.market.asset(*id).is_some_and(|name| *name == asset));
+            let free = held.map_or(Amount(0), |(_, balance)| balance.free);
+            format!(
+                "{name} needs about {} {asset} to trade through the book up to {}, and has {} free. Add the rest with \
+                 POST /admin/v1/deposits",
+                protocol::number::decimal(Amount(needed)),
+                short(order.price.0),
+                protocol::number::decimal(free)
+            )
         })
     }
 
