@@ -10,7 +10,8 @@ use std::path::Path;
 use anyhow::Result;
 use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::Adjustable;
-use node::seal::Sealer;
+use gateway_core::state::fix_senders::FixSenders;
+use node::seal::{Sealer, Secret};
 use node::venue::{KeyState, VenueState};
 use protocol::command::*;
 use protocol::hash::hash_bytes;
@@ -235,6 +236,12 @@ impl<'a> Changes<'a> {
             keyed(&[b"configured key", wanted.key.as_bytes(), material])?,
             // This one detects another `secret.key`, which makes the previous checksum meaningless.
             keyed(&[b"configured key"])?,
+            // Earlier releases have recorded 0 here.
+            if file.fix_senders.is_empty() {
+                0
+            } else {
+                hash_bytes(&file.fix_senders.join(b""), 0) as u32
+            },
         ];
         let current = current.map(|it| self.as_configured(wanted, file, it));
         let is_new =
@@ -242,8 +249,14 @@ impl<'a> Changes<'a> {
         let is_same = current
             .as_ref()
             .map_or(is_new, |(account, settings)| (account, settings) == (&wanted.account, file));
-        let [is_added, moves, has_new_permissions, material_differs, has_new_sealer] =
-            self.changed(item, checksums, is_same)?;
+        let [
+            is_added,
+            moves,
+            has_new_permissions,
+            material_differs,
+            has_new_sealer,
+            has_new_senders,
+        ] = self.changed(item, checksums, is_same)?;
         let has_new_material = is_added || material_differs && !has_new_sealer;
         let merged = match current {
             // A key that was deleted may have leaked: it returns only with another secret.
@@ -251,6 +264,9 @@ impl<'a> Changes<'a> {
             Some((account, mut settings)) => {
                 if has_new_material {
                     settings = KeySettings { permissions: settings.permissions, ..file.clone() };
+                }
+                if has_new_senders && settings.kind == KeyKind::Hmac {
+                    settings.fix_senders = file.fix_senders.clone();
                 }
                 if has_new_permissions {
                     settings.permissions = file.permissions;
@@ -272,15 +288,16 @@ impl<'a> Changes<'a> {
         current: &KeyState,
     ) -> (AccountName, KeySettings) {
         let KeyState { kind, permissions, .. } = *current;
+        let stored = current.material.as_bytes();
         let material = match kind {
-            KeyKind::Hmac => self
-                .sealer
-                .unseal(current.material.as_bytes(), key.key.as_bytes())
-                .map(Material::Secret),
-            _ => Ok(Material::PublicKey(current.material.as_bytes().to_vec())),
+            KeyKind::Hmac => self.sealer.unseal(stored, key.key.as_bytes()).map(|joined| {
+                let (secret, senders) = FixSenders::split(joined.as_bytes());
+                (Material::Secret(Secret::new(secret)), senders)
+            }),
+            _ => Ok((Material::PublicKey(stored.to_vec()), FixSenders::default())),
         };
         let settings = match material {
-            Ok(material) => KeySettings { kind, permissions, material },
+            Ok((material, fix_senders)) => KeySettings { kind, permissions, material, fix_senders },
             Err(_) => KeySettings { permissions, ..file.clone() },
         };
         (self.state.account_name(current.account).unwrap_or_default(), settings)

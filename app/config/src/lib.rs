@@ -16,6 +16,7 @@ mod dry_run;
 mod fault;
 mod fee_values;
 mod filters;
+mod fix_senders;
 pub mod generated;
 pub mod history;
 pub mod import;

@@ -8,10 +8,11 @@ use super::key::{
 use super::mirror::{self, Mirror};
 use super::reader::{Item, Names, Result, Section};
 use super::source::{ConfigError, Source, did_you_mean};
-use super::{contract_table, instrument_table, rules};
+use super::{contract_table, fix_senders, instrument_table, rules};
 use crate::import::import_response;
 use gateway_core::exchange_info::quoted;
 use gateway_core::exchange_info::shape::{Kind, Word};
+use gateway_core::state::fix_senders::FixSenders;
 use node::seal::{Sealer, Secret};
 use node::venue::VenueState;
 use node::venue::{RateLimitId, Rates};
@@ -80,6 +81,7 @@ pub struct KeySettings {
     pub kind: KeyKind,
     pub permissions: u8,
     pub material: Material,
+    pub fix_senders: FixSenders,
 }
 
 impl Key {
@@ -101,7 +103,8 @@ impl Key {
         let generated = Key { key: generated_key(&self.key, sealer)?, ..named.clone() };
         match &mut named.settings {
             Some(settings) if self.is_generated => {
-                settings.permissions |= key_permission::SIGNED_ONLY
+                settings.permissions |= key_permission::SIGNED_ONLY;
+                settings.fix_senders = FixSenders::default();
             }
             None if state.keys.contains_key(&generated.key) => {}
             _ => return Ok(vec![named]),
@@ -624,7 +627,8 @@ impl VenueReader<'_> {
                 Material::PublicKey(der)
             }
         };
-        Ok(KeySettings { kind, permissions: permissions as u8, material })
+        let fix_senders = fix_senders::read(section, kind)?;
+        Ok(KeySettings { kind, permissions: permissions as u8, material, fix_senders })
     }
 
     fn hmac_material(&self, section: &mut Section<'_, '_>) -> Result<Material> {

@@ -24,8 +24,8 @@ pub struct Logon<'a> {
     /// Zero if the session has no heartbeats.
     pub heartbeat: Duration,
     pub resets: bool,
-    pub username: &'a str,
-    pub password: &'a [u8],
+    pub username: Option<&'a str>,
+    pub password: Option<&'a [u8]>,
     pub cancels_on_disconnect: bool,
 }
 
@@ -61,20 +61,14 @@ impl<'a> Logon<'a> {
         if resets && number != 1 {
             return Err(Reject::value(tag::MSG_SEQ_NUM, "1 with ResetSeqNumFlag (141)"));
         }
-        let (Some(username), Some(password)) =
-            (message.text(tag::USERNAME)?, message.get(tag::PASSWORD))
-        else {
-            let text = "Send an HMAC API key in Username (553), and its secret in Password (554).";
-            return Err(Reject { text: text.into(), ..Reject::missing(tag::USERNAME) });
-        };
         Ok(Logon {
             comp_id,
             number,
             sent,
             heartbeat: Duration::from_secs(heartbeat),
             resets,
-            username,
-            password,
+            username: message.text(tag::USERNAME)?,
+            password: message.get(tag::PASSWORD),
             cancels_on_disconnect: message.flag(tag::CANCEL_ON_DISCONNECT)?.unwrap_or(false),
         })
     }

@@ -149,6 +149,7 @@ impl<'a> Task<'a> {
             client: Client {
                 role,
                 peer: PeerId { connection: gateway.next_connection(), ..peer.id() },
+                address: peer.address.ip(),
                 is_local: peer.is_local(),
                 is_tls: matches!(peer.security, Security::Tls(_)),
                 outbox,

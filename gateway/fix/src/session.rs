@@ -1,5 +1,6 @@
 //! The interface between a connection and its session, which is a state machine without I/O.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use fix::Message;
@@ -21,6 +22,8 @@ pub struct Client {
     pub role: Role,
     /// Its address, and a connection number that is unique in this gateway.
     pub peer: PeerId,
+    /// Where it connects from. On a lane, `peer` has another address.
+    pub address: IpAddr,
     /// Whether it is on this machine.
     pub is_local: bool,
     pub is_tls: bool,

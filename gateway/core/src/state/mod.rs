@@ -16,6 +16,7 @@ pub mod controls;
 pub mod counts;
 pub mod disconnect;
 mod failure;
+pub mod fix_senders;
 mod futures_checkpoint;
 pub mod history_storage;
 pub mod host;

@@ -20,6 +20,7 @@ use ring::{digest, hmac};
 use rustc_hash::FxSeededState;
 
 use super::Host;
+use super::fix_senders::FixSenders;
 use crate::secret_filter::SECRETS;
 use der::PublicKey;
 pub use invalid_key::{InvalidKey, KEY_TEXT_LENGTH_MAX, RSA_BITS_MAX, RSA_BITS_MIN};
@@ -167,24 +168,33 @@ fn pem_body(text: &str) -> Result<&str, InvalidKey> {
 #[derive(Debug, Clone)]
 pub struct Verifiers {
     of_keys: HashMap<ApiKey, Verifier, FxSeededState>,
+    /// Only the keys that have any.
+    fix_senders: HashMap<ApiKey, FixSenders, FxSeededState>,
 }
 
 impl Verifiers {
     /// `seed` seeds the hash map, because clients choose the keys.
     pub fn new(seed: usize) -> Verifiers {
-        Verifiers { of_keys: HashMap::with_hasher(FxSeededState::with_seed(seed)) }
+        Verifiers {
+            of_keys: HashMap::with_hasher(FxSeededState::with_seed(seed)),
+            fix_senders: HashMap::with_hasher(FxSeededState::with_seed(seed)),
+        }
     }
 
     /// Adds a key. If its secret cannot be decrypted here, no signature is valid for it.
     pub(super) fn add(&mut self, added: &KeyAdded, host: &Host) {
         let material = added.material.as_bytes();
         SECRETS.add(added.key.as_bytes());
+        self.fix_senders.remove(&added.key);
         let verifier = match added.kind {
-            KeyKind::Hmac => {
-                let secret = host.secrets.unseal(&added.key, material).ok();
-                secret.iter().for_each(|secret| SECRETS.add(secret));
-                secret.and_then(|secret| Verifier::new(added.kind, &secret).ok())
-            }
+            KeyKind::Hmac => host.secrets.unseal(&added.key, material).ok().and_then(|joined| {
+                let (secret, senders) = FixSenders::split(&joined);
+                SECRETS.add(secret);
+                if !senders.is_empty() {
+                    self.fix_senders.insert(added.key, senders);
+                }
+                Verifier::new(added.kind, secret).ok()
+            }),
             KeyKind::Ed25519 | KeyKind::Rsa => Verifier::new(added.kind, material).ok(),
         };
         match verifier {
@@ -195,6 +205,21 @@ impl Verifiers {
 
     pub(super) fn remove(&mut self, key: &ApiKey) {
         self.of_keys.remove(key);
+        self.fix_senders.remove(key);
+    }
+
+    pub fn fix_senders(&self, key: &ApiKey) -> Option<&FixSenders> {
+        self.fix_senders.get(key)
+    }
+
+    /// Returns the keys that list this SenderCompID.
+    pub fn keys_of_fix_sender(&self, comp_id: &str) -> Vec<ApiKey> {
+        let lists_it = |senders: &FixSenders| senders.comp_ids().iter().any(|id| id == comp_id);
+        self.fix_senders
+            .iter()
+            .filter(|(_, senders)| lists_it(senders))
+            .map(|(key, _)| *key)
+            .collect()
     }
 
     /// Returns `None` if the key is unknown or cannot be used here.

@@ -46,6 +46,12 @@ impl FixInterceptor {
             Logon::read(&message, encoding, self.port, &core.state.shared.options.fix.comp_id)
         });
         if is_first {
+            if logon.is_standard
+                && logon.key.is_none_or(|key| !core.state.accounts.keys.contains_key(&key))
+                && let [key] = core.state.verifiers.keys_of_fix_sender(&logon.client_comp_id)[..]
+            {
+                logon.key = Some(key);
+            }
             self.connection.record_open(&logon.path(self.port));
             logon
                 .key

@@ -90,8 +90,14 @@ impl Venue {
         let address = IpAddr::from([192, 0, 2, 1]);
         let peer = PeerId { address, connection: self.connections, limits_by_address: false };
         let outbox = Arc::new(Outbox::new(self.gateway.options.outbox));
-        let client =
-            Client { role, peer, is_local: false, is_tls: false, outbox: Arc::clone(&outbox) };
+        let client = Client {
+            role,
+            peer,
+            address: peer.address,
+            is_local: false,
+            is_tls: false,
+            outbox: Arc::clone(&outbox),
+        };
         let session = BinanceSession::new(self.fix.binance.clone(), client, Arc::default(), None);
         TestClient {
             session,

@@ -70,14 +70,22 @@ fn start(
     if message.get(tag::TARGET_COMP_ID) != Some(own_id.as_bytes()) {
         return Err(format!("TargetCompID (56) must be {own_id}, or set fix.comp_id to yours."));
     }
-    if !client.is_tls && !client.is_local {
+    let listing_keys = core.state.verifiers.keys_of_fix_sender(comp_ids.client.as_str());
+    let needs_secret = listing_keys.is_empty() || message.get(tag::PASSWORD).is_some();
+    if needs_secret && !client.is_tls && !client.is_local {
         return Err(
             "A Logon contains a secret, so from another machine it needs TLS (tls.mode).".into()
         );
     }
     let logon = Logon::parse(message, clocks(core, Instant::now())).map_err(|it| it.text)?;
+    let key = match (logon.username, logon.password) {
+        (Some(username), Some(_)) => {
+            ApiKey::new(username).map_err(|_| text_of(&ApiError::key()))?
+        }
+        _ => key_of_sender(core, client, &logon, &listing_keys)?,
+    };
     let (caller, is_limited) =
-        authenticate(core, client.role, &logon).map_err(|it| text_of(&it))?;
+        authenticate(core, client.role, key, logon.password).map_err(|error| text_of(&error))?;
     let admitted = Admitted {
         client: client.clone(),
         counts: Arc::clone(counts),
@@ -97,16 +105,49 @@ fn start(
     })
 }
 
-/// Returns the key's owner, and whether rate limits apply to the key.
+/// Returns the key that lets a Logon in without Username or Password. `listing_keys` list its SenderCompID.
+fn key_of_sender(
+    core: &OrderCore,
+    client: &Client,
+    logon: &Logon<'_>,
+    listing_keys: &[ApiKey],
+) -> Result<ApiKey, String> {
+    // Some engines send a Username that means nothing here. One that is a key must be the right one.
+    let named = logon.username.and_then(|username| ApiKey::new(username).ok());
+    let named = named.filter(|name| core.state.accounts.keys.contains_key(name));
+    let mut keys = listing_keys.iter().filter(|key| named.is_none_or(|name| name == **key));
+    let Some(key) = keys.next() else {
+        return Err("Send an HMAC API key in Username (553), and its secret in Password (554). Or list this \
+                    SenderCompID in a key's fix_senders."
+            .into());
+    };
+    if keys.next().is_some() {
+        return Err(
+            "-2015 Several keys list this SenderCompID in fix_senders. Keep it in one of them."
+                .into(),
+        );
+    }
+    if !core.state.verifiers.fix_senders(key).is_some_and(|senders| senders.admits(client.address))
+    {
+        return Err(format!(
+            "-2015 This SenderCompID may not connect from {}. Add that to its key's fix_addresses.",
+            client.address.to_canonical()
+        ));
+    }
+    Ok(*key)
+}
+
+/// Returns the key's owner, and whether rate limits apply to the key. Only a listed sender may lack the password.
 fn authenticate(
     core: &OrderCore,
     role: Role,
-    logon: &Logon<'_>,
+    name: ApiKey,
+    password: Option<&[u8]>,
 ) -> Result<(Caller, bool), ApiError> {
-    let name = ApiKey::new(logon.username).map_err(|_| ApiError::key())?;
-    let has_secret =
-        core.state.verifiers.get(&name).is_some_and(|it| it.has_secret(logon.password));
-    let key = core.state.accounts.keys.get(&name).filter(|it| has_secret && role.admits(it));
+    let verifier = core.state.verifiers.get(&name);
+    let is_authentic = verifier
+        .is_some_and(|verifier| password.is_none_or(|password| verifier.has_secret(password)));
+    let key = core.state.accounts.keys.get(&name).filter(|key| is_authentic && role.admits(key));
     let key = key.ok_or_else(|| {
         let hint = "Send an HMAC key in Username (553), and its secret in Password (554).";
         ApiError::new(-2015, format!("{} {hint}", ApiError::key().message))
