@@ -15,6 +15,7 @@ use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::shape::{
     CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
 };
+use gateway_core::state::fix_senders::FixSenders;
 use gateway_core::state::limits::RULES_PER_KIND_MAX;
 use node::seal::Sealer;
 use node::venue::{KeyState, Rates, VenueState};
@@ -446,12 +447,19 @@ impl<'p> Planner<'p> {
             }
             return;
         };
-        let shown = key_text(account, settings.kind, settings.permissions);
+        let shown = key_text(account, settings.kind, settings.permissions, &settings.fix_senders);
         let text = match current {
             None => format!("+ key {key} {shown}"),
             Some(current) => {
                 let holder = self.state.account_name(current.account).unwrap_or_default();
-                let old = key_text(&holder, current.kind, current.permissions);
+                let joined = self.sealer.unseal(current.material.as_bytes(), key.as_bytes());
+                let senders = joined.map(|joined| FixSenders::split(joined.as_bytes()).1);
+                let old = key_text(
+                    &holder,
+                    current.kind,
+                    current.permissions,
+                    &senders.unwrap_or_default(),
+                );
                 match self.is_same_material(key, current, settings) {
                     true if old == shown => return,
                     true => format!("~ key {key}  {old} → {shown}"),
@@ -464,7 +472,7 @@ impl<'p> Planner<'p> {
             Material::GeneratedSecret => unreachable!("the key has its secret"),
             Material::Secret(secret) => self
                 .sealer
-                .seal(secret.as_bytes(), key.as_str().as_bytes())
+                .seal(&settings.fix_senders.join(secret.as_bytes()), key.as_str().as_bytes())
                 .map_err(|error| error.to_string())
                 .and_then(|sealed| Bytes::new(&sealed).map_err(|error| error.to_string())),
         };
@@ -489,7 +497,9 @@ impl<'p> Planner<'p> {
             Material::PublicKey(der) => current.material.as_bytes() == der,
             Material::Secret(secret) => {
                 let aad = key.as_str().as_bytes();
-                self.sealer.unseal(current.material.as_bytes(), aad).as_ref() == Ok(secret)
+                let joined = self.sealer.unseal(current.material.as_bytes(), aad);
+                joined
+                    .is_ok_and(|joined| FixSenders::split(joined.as_bytes()).0 == secret.as_bytes())
             }
         }
     }
@@ -714,14 +724,15 @@ fn account_text(trade_group: u32, permissions: u8) -> String {
     format!("{group}{}", bit_names(permissions, NAMES))
 }
 
-fn key_text(account: &AccountName, kind: KeyKind, permissions: u8) -> String {
+fn key_text(account: &AccountName, kind: KeyKind, permissions: u8, senders: &FixSenders) -> String {
     const NAMES: &[(u8, &str)] = &[
         (key_permission::TRADE, "TRADE"),
         (key_permission::USER_DATA, "USER_DATA"),
         (key_permission::UNLIMITED, "UNLIMITED"),
         (key_permission::SIGNED_ONLY, "SIGNED_ONLY"),
     ];
-    format!("of account {account} {kind} {}", bit_names(permissions, NAMES))
+    let text = format!("of account {account} {kind} {}", bit_names(permissions, NAMES));
+    if senders.is_empty() { text } else { format!("{text}, FIX senders {senders}") }
 }
 
 fn insurance_account() -> AccountName {
