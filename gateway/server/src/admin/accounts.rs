@@ -4,9 +4,11 @@ use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
+use gateway_core::state::fix_senders::FixSenders;
 use gateway_core::state::signature::parse_public_key;
 use protocol::command::*;
 use protocol::instrument::AssetName;
+use protocol::rules::RULES_FIX_CLIENTS;
 use protocol::text::is_name;
 use protocol::{AccountId, AssetId, Bytes, Envelope, KeyKind, Stamp, TransferDirection};
 use serde::Deserialize;
@@ -61,6 +63,9 @@ struct NewKey {
     secret: Option<String>,
     public_key: Option<String>,
     permissions: Option<Vec<String>>,
+    #[serde(default)]
+    fix_senders: Vec<String>,
+    fix_addresses: Option<Vec<String>>,
 }
 
 #[derive(Deserialize)]
@@ -170,6 +175,7 @@ impl Admin<'_> {
         if self.core()?.views.accounts.keys.contains_key(&key) {
             return Err(rejection(409, "this key exists; delete it first"));
         }
+        let senders = self.fix_senders(&requested)?;
         let (kind, material, generated) = match (&requested.public_key, &requested.secret) {
             (Some(_), Some(_)) => return Err(rejection(400, "publicKey or secret, not both")),
             (Some(public), None) => {
@@ -189,7 +195,7 @@ impl Admin<'_> {
                         (generated.clone(), Some(generated))
                     }
                 };
-                let sealed = host.secrets.seal(&key, secret.as_bytes());
+                let sealed = host.secrets.seal(&key, &senders.join(secret.as_bytes()));
                 (KeyKind::Hmac, sealed.map_err(|error| rejection(500, error))?, generated)
             }
         };
@@ -214,6 +220,32 @@ impl Admin<'_> {
                 json.text_field("secret", secret);
             }
         }))
+    }
+
+    fn fix_senders(&self, key: &NewKey) -> Result<FixSenders, ApiError> {
+        let wrong = |status, what: &str| rejection(status, format!("fixSenders: {what}"));
+        if key.fix_addresses.as_ref().is_some_and(Vec::is_empty) {
+            return Err(rejection(400, "fixAddresses: empty; leave it out to allow only loopback"));
+        }
+        let addresses = key.fix_addresses.as_deref().unwrap_or_default();
+        let senders = FixSenders::new(key.fix_senders.clone(), addresses)
+            .map_err(|what| wrong(400, &what))?;
+        if senders.is_empty() {
+            return Ok(senders);
+        }
+        if key.public_key.is_some() {
+            return Err(wrong(400, "only an HMAC key can have them"));
+        }
+        // An older node would take them for a part of the secret.
+        if self.gateway.orders(0).state.rules_version < RULES_FIX_CLIENTS {
+            return Err(wrong(409, "they need outcry 0.11 on every node"));
+        }
+        let core = self.core()?;
+        let is_taken = |id: &&String| !core.views.verifiers.keys_of_fix_sender(id).is_empty();
+        if let Some(id) = senders.comp_ids().iter().find(is_taken) {
+            return Err(wrong(409, &format!("another key lists {id}; delete that key first")));
+        }
+        Ok(senders)
     }
 
     pub(super) async fn change_key(&self, key: &str) -> AdminResult {
@@ -362,13 +394,15 @@ struct ListedKey {
     permissions: u8,
     added: Stamp,
     is_usable: bool,
+    fix_senders: Option<FixSenders>,
 }
 
 impl ListedKey {
     fn of(views: &Views, name: &ApiKey, key: &Key) -> ListedKey {
         let Key { account, kind, permissions, added, .. } = *key;
         let is_usable = views.verifiers.get(name).is_some();
-        ListedKey { name: *name, account, kind, permissions, added, is_usable }
+        let fix_senders = views.verifiers.fix_senders(name).cloned();
+        ListedKey { name: *name, account, kind, permissions, added, is_usable, fix_senders }
     }
 
     fn write(self, json: &mut Json, views: &Views) {
@@ -379,6 +413,16 @@ impl ListedKey {
         write_words(json, "permissions", self.permissions, &KEY_PERMISSIONS);
         json.time_field("added", self.added);
         json.flag_field("isUsable", self.is_usable);
+        let Some(senders) = self.fix_senders else { return };
+        json.array_field("fixSenders", |json| {
+            senders.comp_ids().iter().for_each(|id| json.text(id))
+        });
+        let addresses = senders.addresses();
+        if !addresses.is_empty() {
+            json.array_field("fixAddresses", |json| {
+                addresses.iter().for_each(|text| json.text(text))
+            });
+        }
     }
 }
 

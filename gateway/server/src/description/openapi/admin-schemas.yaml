@@ -263,6 +263,8 @@
         permissions: { type: array, items: { $ref: "#/components/schemas/KeyPermission" } }
         added: { $ref: "#/components/schemas/Time" }
         isUsable: { type: boolean }
+        fixSenders: { type: array, items: { type: string } }
+        fixAddresses: { type: array, items: { type: string } }
         secret: { type: string }
     NewKey:
       description: "`{}` generates an HMAC key. `publicKey` adds an Ed25519 or RSA key."
@@ -272,6 +274,8 @@
         key: { type: string }
         secret: { type: string }
         publicKey: { type: string }
+        fixSenders: { type: array, items: { type: string } }
+        fixAddresses: { type: array, items: { type: string } }
         permissions: { type: array, items: { $ref: "#/components/schemas/KeyPermission" } }
     KeyTerms:
       type: object
