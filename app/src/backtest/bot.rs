@@ -67,8 +67,10 @@ impl Bot {
         let controller = if plan.pace == Pace::SkipIdle {
             let gateway = Arc::clone(&exchange.gateway);
             let player = Arc::clone(&exchange.player);
-            let port = exchange.address.port();
-            Some(Controller::new(gateway, player, port, folder, patience, &mut environment)?)
+            let fix = exchange.fix_variables.iter().filter_map(|(_, value)| value.parse().ok());
+            let addresses = [exchange.address].into_iter().chain(fix);
+            let ports = Vec::from_iter(addresses.map(|address| address.port()));
+            Some(Controller::new(gateway, player, &ports, folder, patience, &mut environment)?)
         } else {
             None
         };
@@ -122,6 +124,7 @@ fn environment(exchange: &Handles, key: KeyKind, folder: &Path) -> Result<Enviro
     for (letter, key) in ["A", "B"].into_iter().zip(&exchange.keys) {
         environment.key(letter, &key.key, &key.secret);
     }
+    exchange.fix_variables.iter().for_each(|(name, value)| environment.set(name, value));
     let pem_file = exchange.ed25519_key.write(folder)?;
     environment.set("KEY_ED", &exchange.ed25519_key.key);
     environment.set("PEM_ED", &pem_file.to_string_lossy());

@@ -37,7 +37,7 @@ pub(super) fn start(
     stop: &AtomicBool,
 ) -> Result<(EmbeddedExchange, Handles)> {
     let mut set = vec![format!("data.runtime_directory={}", runtime.display())];
-    set.push("demo.extras=none".to_owned());
+    set.push("demo.extras=fix".to_owned());
     if options.data.is_none() {
         // Its folder is deleted afterwards, so nothing needs to reach the disk.
         set.push("log.async_interval_ms=60000".to_owned());

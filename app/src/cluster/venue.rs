@@ -26,7 +26,10 @@ impl Venue {
     pub(crate) fn demo(market: &DemoMarket) -> Result<Venue> {
         let mut venue = Venue(market.venue()?);
         for (name, is_unlimited) in demo::USERS {
-            let key = key(is_unlimited)?;
+            let mut key = key(is_unlimited)?;
+            if name == ACCOUNT {
+                key.insert("fix_senders".to_owned(), vec![demo::FIX_SENDER].into());
+            }
             let account = venue.accounts().find(|it| name_of(it) == Some(name));
             let account = account.with_context(|| format!("the demo has no account {name}"))?;
             account.insert("key".to_owned(), Value::Array(vec![key.into()]));
@@ -175,10 +178,14 @@ impl Venue {
         accounts.into_iter().flatten().filter_map(Value::as_table_mut)
     }
 
-    pub(crate) fn credentials(&self, name: &str) -> Result<Credentials> {
+    fn first_key(&self, name: &str) -> Option<&Value> {
         let accounts = self.0.get("account").and_then(Value::as_array).into_iter().flatten();
         let account = accounts.filter_map(Value::as_table).find(|it| name_of(it) == Some(name));
-        let key = account.and_then(|it| it.get("key")?.get(0));
+        account?.get("key")?.get(0)
+    }
+
+    pub(crate) fn credentials(&self, name: &str) -> Result<Credentials> {
+        let key = self.first_key(name);
         let text = |field: &str| key.and_then(|key| key.get(field)?.as_str());
         match (text("key"), text("secret")) {
             (Some(key), Some(secret)) => Ok(Credentials::new(key, secret)),
@@ -187,7 +194,9 @@ impl Venue {
     }
 
     pub(crate) fn keys(&self) -> Result<demo::Keys> {
-        demo::Keys::of(|name| self.credentials(name))
+        let sender =
+            self.first_key(ACCOUNT).and_then(|key| key.get("fix_senders")?.get(0)?.as_str());
+        demo::Keys::of(|name| self.credentials(name), sender.map(str::to_owned))
     }
 
     /// Generates a web UI token that is valid for this run only.

@@ -9,7 +9,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use cli_support::text::decimal;
 use config::Venue;
+use gateway_core::state::fix_senders::FixSenders;
 use markets::demo::QUIET_SYMBOL;
+use markets::demo_account::ACCOUNT;
 use node::seal::{Sealer, random_bytes, write_key};
 use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
@@ -36,6 +38,9 @@ pub(crate) const USERS: [(&str, bool); 5] = [
     ("demo-taker", true),
 ];
 
+/// The SenderCompID with which account A of a new demo needs no password.
+pub(crate) const FIX_SENDER: &str = "DEMO-A";
+
 /// The keys of the demo's accounts.
 #[derive(Debug)]
 pub(crate) struct Keys {
@@ -44,11 +49,17 @@ pub(crate) struct Keys {
     pub maker: Credentials,
     pub noise: Credentials,
     pub taker: Credentials,
+    /// A SenderCompID that the key of account A lists.
+    pub fix_sender: Option<String>,
 }
 
 impl Keys {
-    pub(crate) fn of(key_of_account: impl Fn(&str) -> Result<Credentials>) -> Result<Keys> {
+    pub(crate) fn of(
+        key_of_account: impl Fn(&str) -> Result<Credentials>,
+        fix_sender: Option<String>,
+    ) -> Result<Keys> {
         Ok(Keys {
+            fix_sender,
             a: key_of_account("demo-a")?,
             b: key_of_account("demo-b")?,
             maker: key_of_account("demo-maker")?,
@@ -67,7 +78,11 @@ pub(super) fn missing_keys(state: &VenueState, sealer: &Sealer) -> Result<Vec<Co
         }
         let generate = |what: &[u8]| sealer.generate(&[what, name.as_bytes()]).map(to_alphanumeric);
         let key = ApiKey::new(&generate(b"key")?).context("a key of 64 characters")?;
-        let sealed = sealer.seal(generate(b"secret")?.as_bytes(), key.as_bytes())?;
+        // An exchange that has run before must not let anybody new in.
+        let has_sender = name == ACCOUNT && state.keys.is_empty();
+        let comp_ids = if has_sender { vec![FIX_SENDER.to_owned()] } else { Vec::new() };
+        let senders = FixSenders::new(comp_ids, &[]).map_err(anyhow::Error::msg)?;
+        let sealed = sealer.seal(&senders.join(generate(b"secret")?.as_bytes()), key.as_bytes())?;
         let both = key_permission::TRADE | key_permission::USER_DATA;
         let unlimited = if is_unlimited { key_permission::UNLIMITED } else { 0 };
         let command = AddKey {
@@ -96,11 +111,13 @@ pub(super) fn keys(state: &VenueState, sealer: &Sealer) -> Result<Keys> {
     let open = |name: &str| {
         let (key, sealed) = key_of(state, name)
             .with_context(|| format!("account {name} has no key: is this the demo's folder?"))?;
-        let secret = sealer.unseal(sealed, key.as_bytes())?;
-        let secret = std::str::from_utf8(secret.as_bytes()).context("a secret that is no text")?;
-        anyhow::Ok(Credentials::new(key.as_str(), secret))
+        let joined = sealer.unseal(sealed, key.as_bytes())?;
+        let (secret, senders) = FixSenders::split(joined.as_bytes());
+        let secret = std::str::from_utf8(secret).context("a secret that is no text")?;
+        anyhow::Ok((Credentials::new(key.as_str(), secret), senders))
     };
-    Keys::of(open)
+    let (_, senders) = open(ACCOUNT)?;
+    Keys::of(|name| Ok(open(name)?.0), senders.comp_ids().first().cloned())
 }
 
 /// Generates 64 random letters and digits.
@@ -177,6 +194,9 @@ pub(crate) fn write_env(
         ("ADMIN_TOKEN", admin_token.to_owned()),
     ];
     let mut text: String = lines.iter().map(|(name, value)| format!("{name}={value}\n")).collect();
+    if let Some(sender) = &keys.fix_sender {
+        text += &format!("FIX_SENDER_A={}\n", cli_support::text::shell_word(sender));
+    }
     for (address, number) in addresses.iter().zip(1..).filter(|_| addresses.len() > 1) {
         text += &format!("BASE_HTTP_{number}=http://{address}\nBASE_WS_{number}=ws://{address}\n");
         text += &format!("BASE_WS_SBE_{number}=ws://{address}/sbe\n");

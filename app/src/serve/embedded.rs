@@ -32,6 +32,8 @@ pub(crate) struct Handles {
     pub(crate) data: std::path::PathBuf,
     /// The keys of the demo's accounts A and B.
     pub(crate) keys: [Credentials; 2],
+    /// `FIX_OE` and the like.
+    pub(crate) fix_variables: Vec<(String, String)>,
     pub(crate) ed25519_key: Ed25519Key,
     pub(crate) readers: Readers,
     pub(crate) player: Arc<MirrorStatus>,

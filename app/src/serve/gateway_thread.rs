@@ -275,6 +275,14 @@ impl GatewayThread {
         self.is_announced.store(true, Ordering::Release);
     }
 
+    /// The addresses of the FIX ports, and the demo's sender, as in `demo.env`.
+    pub(super) fn fix_variables(&self) -> Vec<(String, String)> {
+        let mut variables = fix_ports::variables(std::slice::from_ref(&self.fix_addresses));
+        let sender = self.demo.as_ref().and_then(|(keys, _)| keys.fix_sender.clone());
+        variables.extend(sender.map(|sender| ("FIX_SENDER_A".to_owned(), sender)));
+        variables
+    }
+
     /// The keys of the demo's accounts A and B.
     pub(super) fn user_keys(&self) -> Option<[Credentials; 2]> {
         self.demo.as_ref().map(|(keys, _)| [keys.a.clone(), keys.b.clone()])

@@ -184,6 +184,7 @@ impl Server {
             address: gateway_thread.address,
             data: std::path::absolute(start.data())?,
             keys: gateway_thread.user_keys().context("the demo has no keys")?,
+            fix_variables: gateway_thread.fix_variables(),
             ed25519_key: gateway_thread
                 .ed25519_key
                 .clone()

@@ -82,14 +82,14 @@ impl Controller {
     pub fn new(
         gateway: Arc<Gateway>,
         player: Arc<MirrorStatus>,
-        port: u16,
+        ports: &[u16],
         folder: &Path,
         patience: Duration,
         environment: &mut Environment,
     ) -> Result<Controller> {
         let start = player.clock().context("the recording is not played")?;
         let clock = Arc::new(VirtualClock::create(folder, whole_milliseconds(start.time))?);
-        clock.set_exchange_ports(&[port]);
+        clock.set_exchange_ports(ports);
         clock.variables().iter().for_each(|(name, value)| environment.set(name, value));
         gateway.scheduler.pacer.enable();
         player.follower.get_or_init(|| {

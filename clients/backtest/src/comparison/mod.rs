@@ -22,7 +22,7 @@ const SHOWN: &str = "shown";
 /// The beginnings of the variables that the backtest sets or reads itself, and its other variables.
 const OWN_VARIABLES: [&str; 3] = ["BASE_HTTP", "BASE_WS", "OUTCRY_"];
 const OWN_NAMES: &str = "SYMBOL FUTURES_SYMBOL REF_PRICE ADMIN_TOKEN BOT_DIR BACKTEST_DATA \
-    KEY_A KEY_B KEY_ED PEM_ED SECRET_A SECRET_B SECRET_FILE_A";
+    KEY_A KEY_B KEY_ED PEM_ED SECRET_A SECRET_B SECRET_FILE_A FIX_OE FIX_DC FIX_MD FIX_SENDER_A";
 
 /// One `--vary`: an environment variable of the bot, and its values.
 #[derive(Debug, Clone, PartialEq, Eq)]

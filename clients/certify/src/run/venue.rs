@@ -338,20 +338,25 @@ pub(super) fn bot_keys(
         |what: &str, name: &str| digest(&SHA256, format!("{what} {name} {salt}").as_bytes());
     for (name, letter) in BOT_ACCOUNTS {
         let (key, seed) = (hex::encode(derive("key", name).as_ref()), derive("secret", name));
+        let sender = format!("BOT-{letter}");
         let secret = match kind {
             KeyKind::Hmac => {
                 let secret = hex::encode(seed.as_ref());
-                let body = json!({ "key": key, "secret": secret });
+                let body = json!({ "key": key, "secret": secret, "fixSenders": [sender] });
                 exchange.admin("POST", &format!("accounts/{name}/keys"), &body)?;
                 secret
             }
             KeyKind::Ed25519 => {
+                // Only an HMAC key can list a sender.
+                let body = json!({ "fixSenders": [sender] });
+                exchange.admin("POST", &format!("accounts/{name}/keys"), &body)?;
                 let file = folder.join(format!("{name}.pem"));
                 environment.set(&format!("SECRET_FILE_{letter}"), &file.to_string_lossy());
                 add_ed25519_key(exchange, name, &key, seed.as_ref(), &file)?
             }
         };
         environment.key(letter, &key, &secret);
+        environment.set(&format!("FIX_SENDER_{letter}"), &sender);
     }
     // Binance FIX and SBE streams take only such a key.
     let (name, file) = (BOT_ACCOUNTS[0].0, folder.join("ed25519.pem"));

@@ -13,7 +13,7 @@ use super::http::Http;
 use super::socket::Socket;
 
 const ONE: i128 = SCALE as i128;
-const NAMES: [&str; 12] = [
+const NAMES: [&str; 13] = [
     "BASE_HTTP",
     "BASE_WS",
     "BASE_WS_SBE",
@@ -25,6 +25,7 @@ const NAMES: [&str; 12] = [
     "BUSY_SYMBOL",
     "REF_PRICE",
     "ADMIN_TOKEN",
+    "FIX_SENDER_A",
     "FUTURES_SYMBOL",
 ];
 
