@@ -53,7 +53,11 @@ pub fn run(args: &BenchFollower, signals: &Signals, out: &mut dyn Write) -> Resu
     };
     if args.via == "fix" {
         let keys = accounts.into_iter().map(FixKey::Hmac).collect();
-        options.fix = Some(FixOptions { address: fix_address(&venue, false)?, keys });
+        options.fix = Some(FixOptions {
+            address: fix_address(&venue, false)?,
+            version: Default::default(),
+            keys,
+        });
     }
 
     let measured = measure(options, EventFollower::open(&data, None)?, subscribers, signals)?;

@@ -58,7 +58,11 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
     let accounts = (1..=args.connections).map(|index| venue.account(&name(index), &assets));
     let credentials: Vec<Credentials> = accounts.collect::<Result<_>>()?;
     let mut keys: Vec<String> = credentials.iter().map(|it| it.key.clone()).collect();
-    let mut fix = fix_address.map(|address| FixOptions { address, keys: Vec::new() });
+    let mut fix = fix_address.map(|address| FixOptions {
+        address,
+        version: Default::default(),
+        keys: Vec::new(),
+    });
     for (own, index) in credentials.iter().zip(1..) {
         let Some(fix) = &mut fix else { break };
         let key = if is_standard {

@@ -211,7 +211,7 @@ pub(crate) fn fix_address(server: &Server) -> Result<FixAddress> {
 pub(crate) fn fix_options(server: &Server, accounts: usize) -> Result<FixOptions> {
     let address = fix_address(server)?;
     let keys = (1..=accounts).map(|account| server.ed25519_key(account)).collect::<Result<_>>()?;
-    Ok(FixOptions { address, keys })
+    Ok(FixOptions { address, version: fix::Version::Fix44, keys })
 }
 
 /// Returns `None` for a release without a view thread.

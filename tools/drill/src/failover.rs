@@ -171,7 +171,7 @@ impl<'a> FailoverDrill<'a> {
         let fix = match fix_ports {
             Ok(ports) => {
                 let own = credentials.pop().context("no account")?;
-                FixCheck::start(ports, symbol.clone(), own, &drill)?
+                FixCheck::start(ports, args.fix_version, symbol.clone(), own, &drill)?
             }
             Err(reason) => FixCheck::LeftOut(reason),
         };

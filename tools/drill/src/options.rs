@@ -85,6 +85,9 @@ pub struct Failover {
     /// Start the nodes with encrypted links
     #[arg(long, conflicts_with = "cluster")]
     pub encrypt: bool,
+    /// Version of the standard FIX session that is checked
+    #[arg(long, value_name = "VERSION", default_value = "4.4", value_parser = fix_version)]
+    pub fix_version: fix::Version,
     /// Orders and cancels per second, over all clients
     #[arg(long, value_name = "RATE", default_value_t = 1_000)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
@@ -100,6 +103,14 @@ pub struct Failover {
     /// reached
     #[arg(long)]
     pub aims: bool,
+}
+
+fn fix_version(text: &str) -> Result<fix::Version, &'static str> {
+    match text {
+        "4.2" => Ok(fix::Version::Fix42),
+        "4.4" => Ok(fix::Version::Fix44),
+        _ => Err("expected 4.2 or 4.4"),
+    }
 }
 
 #[derive(Debug, Args)]

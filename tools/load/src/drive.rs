@@ -423,12 +423,8 @@ impl Connection {
                 (raw, None)
             }
             Some(fix) => {
-                let (link, FixConnection { stream, input, out }) = FixLink::open(
-                    (&fix.address, &fix.keys[account]),
-                    index,
-                    options.run,
-                    options.uses_sbe,
-                )?;
+                let (link, FixConnection { stream, input, out }) =
+                    FixLink::open(fix, &fix.keys[account], index, options.run, options.uses_sbe)?;
                 (RawConnection { stream, input, out }, Some(link))
             }
         };

@@ -25,6 +25,7 @@ const LOGON_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone)]
 pub struct FixOptions {
     pub address: FixAddress,
+    pub version: fix::Version,
     /// One for each of [`super::LoadOptions::credentials`], of the same account.
     pub keys: Vec<FixKey>,
 }
@@ -50,7 +51,8 @@ pub(super) enum FixResponse {
 impl FixLink {
     /// Connects and logs on.
     pub(super) fn open(
-        (address, key): (&FixAddress, &FixKey),
+        options: &FixOptions,
+        key: &FixKey,
         connection: usize,
         run: u64,
         uses_sbe: bool,
@@ -58,7 +60,8 @@ impl FixLink {
         let mut link =
             FixLink::new(FixSession::new(key.clone(), &format!("LOAD{connection}")), run);
         link.session.is_sbe = uses_sbe;
-        let mut socket = FixConnection::open(address, LOGON_TIMEOUT)?;
+        link.session.version = options.version;
+        let mut socket = FixConnection::open(&options.address, LOGON_TIMEOUT)?;
         socket.log_on(&mut link.session)?;
         Ok((link, socket))
     }

@@ -81,6 +81,9 @@ enum Via {
     FixSbe,
     /// Standard FIX 4.4
     StandardFix,
+    /// Standard FIX 4.2
+    #[value(name = "standard-fix-4.2")]
+    StandardFix42,
 }
 
 #[derive(Clone, Copy)]
@@ -159,7 +162,7 @@ struct Client {
 impl Client {
     fn start(arguments: &Arguments, via: Via) -> Result<Client> {
         let mut settings = Vec::from_iter(arguments.set.iter().map(String::as_str));
-        if matches!(via, Via::Fix | Via::FixSbe | Via::StandardFix) {
+        if matches!(via, Via::Fix | Via::FixSbe | Via::StandardFix | Via::StandardFix42) {
             settings.push("fix.order_entry=127.0.0.1:0");
         }
         let (server, (batches, credentials)) = SteppedServer::start(
@@ -171,9 +174,14 @@ impl Client {
                 let fix = match via {
                     Via::Json | Via::Rest | Via::Sbe => None,
                     Via::Fix | Via::FixSbe => Some(fix_options(server, ACCOUNTS)?),
-                    Via::StandardFix => {
+                    Via::StandardFix | Via::StandardFix42 => {
+                        let version = if via == Via::StandardFix {
+                            fix::Version::Fix44
+                        } else {
+                            fix::Version::Fix42
+                        };
                         let keys = credentials.iter().cloned().map(FixKey::Hmac).collect();
-                        Some(FixOptions { address: fix_address(server)?, keys })
+                        Some(FixOptions { address: fix_address(server)?, version, keys })
                     }
                 };
                 let options = LoadOptions {

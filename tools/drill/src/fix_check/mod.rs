@@ -72,12 +72,13 @@ impl FixCheck {
     /// Starts the trader. `credentials` are those of an account that nobody else uses.
     pub(super) fn start(
         ports: FixPorts,
+        version: fix::Version,
         symbol: LoadSymbol,
         credentials: Credentials,
         drill: &str,
     ) -> Result<FixCheck> {
         let control = Arc::new(Control::default());
-        let trader = Trader::new(ports, symbol, credentials, drill, Arc::clone(&control));
+        let trader = Trader::new(ports, version, symbol, credentials, drill, Arc::clone(&control));
         let thread = thread::Builder::new().name("fix-trader".to_owned()).spawn(|| trader.run())?;
         Ok(FixCheck::Running(TraderThread { thread: Some(thread), control }))
     }

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use fix::{Fields, Message, msg_type, tag};
 
-use super::reports::exec_type;
+use super::reports::{exec_type, exec_type_of};
 
 /// The fields in which a resent message may differ from the first one, and the rest of the header.
 const HEADER_TAGS: [u32; 10] = [
@@ -77,8 +77,8 @@ impl Record {
         let (mut numbers, mut recovered) = (HashSet::new(), 0);
         for received in self.received.iter().filter(|it| numbers.insert(it.number)) {
             let message = received.message();
-            let exec_type = message.get(tag::EXEC_TYPE).and_then(<[u8]>::first);
-            *kinds.entry((message.msg_type(), exec_type.copied().unwrap_or(0))).or_default() += 1;
+            let exec_type = exec_type_of(&message);
+            *kinds.entry((message.msg_type(), exec_type.unwrap_or(0))).or_default() += 1;
             recovered += usize::from(exec_type.is_some() && received.is_possible_duplicate);
         }
         let count = |kind| kinds.get(&(kind, 0)).unwrap_or(&0);

@@ -18,6 +18,15 @@ pub(super) mod exec_type {
     pub(in crate::fix_check) const TRADE: u8 = b'F';
 }
 
+/// Returns ExecType as FIX 4.4 has it. In FIX 4.2, that of a fill is the order's status.
+pub(super) fn exec_type_of(message: &Message<'_>) -> Option<u8> {
+    let is_fix_4_2 = message.get(tag::EXEC_TRANS_TYPE).is_some();
+    match message.get(tag::EXEC_TYPE)? {
+        b"1" | b"2" if is_fix_4_2 => Some(exec_type::TRADE),
+        value => value.first().copied(),
+    }
+}
+
 /// Returns the beginning of the FIX trader's ClOrdIDs.
 pub(super) fn prefix(drill: &str) -> String {
     format!("{drill}-fix-")
@@ -39,7 +48,7 @@ impl Report {
     /// Reads a report on an order. Rejections and restatements are none. A missing number is 0.
     pub(super) fn of(message: &Message<'_>) -> Option<Report> {
         let text = |tag| message.text(tag).ok().flatten().unwrap_or("");
-        let exec_type = text(tag::EXEC_TYPE).bytes().next().unwrap_or(0);
+        let exec_type = exec_type_of(message).unwrap_or(0);
         if message.msg_type() != msg_type::EXECUTION_REPORT
             || matches!(exec_type, exec_type::REJECTED | exec_type::RESTATED)
         {

@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use fix::time::Precision;
-use fix::{Message, msg_type, tag};
+use fix::{Message, Version, msg_type, tag};
 use load::LoadSymbol;
 use load::SessionError;
 use load::fix_client::{FixConnection, FixSession, now};
@@ -88,12 +88,14 @@ enum Leave {
 impl Trader {
     pub(super) fn new(
         ports: FixPorts,
+        version: Version,
         symbol: LoadSymbol,
         credentials: Credentials,
         drill: &str,
         control: Arc<Control>,
     ) -> Trader {
         let mut session = FixSession::resumable(credentials, drill);
+        session.version = version;
         if let Some(comp_id) = &ports.comp_id {
             session.target_comp_id.clone_from(comp_id);
         }
@@ -229,6 +231,13 @@ impl Trader {
             if self.state.in_flight.len() < IN_FLIGHT_MAX {
                 self.send_request(out);
             }
+        } else if self.session.version == Version::Fix42 {
+            // It has no mass cancel.
+            if self.state.oldest_idle_order().is_some() {
+                self.send_request(out);
+            }
+            self.state.has_canceled_all =
+                self.state.open.is_empty() && self.state.in_flight.is_empty();
         } else if !self.state.has_canceled_all
             && !std::mem::replace(&mut self.state.is_canceling_all, true)
         {
@@ -250,7 +259,8 @@ impl Trader {
         let quantity = Quantity(quantity.0 * self.random.between(1, 3));
         let oldest = self.state.oldest_idle_order();
         let is_full = self.state.open.len() >= OPEN_ORDERS_MAX;
-        let choice = self.random.below(if is_full { 3 } else { 10 });
+        let choices = if is_full { 3 } else { 10 };
+        let choice = if self.stopped_at.is_some() { 0 } else { self.random.below(choices) };
         let (kind, exec_type, order, quantity) = match (choice, oldest) {
             (0, Some(_)) => (msg_type::ORDER_CANCEL_REQUEST, exec_type::CANCELED, oldest, quantity),
             (1..4, Some((report, _))) => {
@@ -333,7 +343,7 @@ impl State {
         {
             self.last_accepted = self.last_accepted.max(request.unwrap_or(0));
             match (message.get(tag::ORD_STATUS), message.get(tag::SIDE)) {
-                (Some(b"0" | b"1"), Some(&[side])) => {
+                (Some(b"0" | b"1" | b"5"), Some(&[side])) => {
                     self.open.insert(report.order, (report, side))
                 }
                 _ => self.open.remove(&report.order),

@@ -1,4 +1,4 @@
-//! A small FIX client for both dialects. The key decides: standard FIX 4.4 with an HMAC key, and Binance FIX with
+//! A small FIX client for both dialects. The key decides: standard FIX with an HMAC key, and Binance FIX with
 //! an Ed25519 key.
 //!
 //! A [`FixSession`] has the sequence numbers and does no I/O. It can outlive any number of [`FixConnection`]s.
@@ -13,6 +13,7 @@ use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
 
 use fix::Message;
+pub use fix::Version;
 use protocol::Stamp;
 use sdk::{Endpoint, unix_us};
 use tls::client::BlockingStream;
@@ -52,7 +53,8 @@ pub(crate) fn next_message(
     let length = if is_sbe {
         sbe::frame::next(input.unread(), MESSAGE_BYTES_MAX).map_err(|_| garbled())
     } else {
-        fix::frame::next(input.unread(), MESSAGE_BYTES_MAX).map_err(|_| garbled())
+        let version = Version::at_start_of(input.unread());
+        fix::frame::next_of(version, input.unread(), MESSAGE_BYTES_MAX).map_err(|_| garbled())
     };
     let Some(length) = length? else { return Ok(None) };
     Ok(Some(input.take(length)))

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use fix::time::{self, Precision};
-use fix::{Fields, Header, Message, msg_type, tag};
+use fix::{Fields, Header, Message, Version, msg_type, tag};
 use protocol::Stamp;
 
 use super::key::FixKey;
@@ -29,6 +29,8 @@ pub struct FixSession {
     key: FixKey,
     sender_comp_id: String,
     pub target_comp_id: String,
+    /// Only standard FIX has another one than 4.4.
+    pub version: Version,
     /// Its numbers go on in the next connection.
     is_resumable: bool,
     /// Both directions are in FIX SBE.
@@ -49,6 +51,7 @@ impl FixSession {
             key,
             sender_comp_id: sender_comp_id.to_owned(),
             target_comp_id: target.to_owned(),
+            version: Version::Fix44,
             is_resumable: false,
             is_sbe: false,
             is_logged_on: false,
@@ -89,7 +92,7 @@ impl FixSession {
         }
         let header = self.header(msg_type::LOGON, self.next_outbound, now);
         let start = out.len();
-        header.write(out, |fields| {
+        header.write_as(self.version, out, |fields| {
             fields.number(tag::ENCRYPT_METHOD, 0).number(tag::HEART_BT_INT, HEARTBEAT_S);
             if !self.is_resumable {
                 fields.flag(tag::RESET_SEQ_NUM_FLAG, true);
@@ -151,7 +154,7 @@ impl FixSession {
     ) -> u32 {
         let (number, mut kept) = (self.next_outbound, None);
         let message_start = out.len();
-        self.header(msg_type, number, now).write(out, |fields| {
+        self.header(msg_type, number, now).write_as(self.version, out, |fields| {
             let start = fields.0.len();
             write_body(fields);
             if self.is_resumable && !msg_type::is_gap_filled(msg_type) {
@@ -186,6 +189,12 @@ impl FixSession {
         if !self.is_logged_on && kind != msg_type::LOGON {
             // The rejection of a Logon may be outside the session's numbers.
             return Err(SessionError::Rejected { method: "Logon", response: text_of(message) });
+        }
+        if Version::of(message) != self.version {
+            return Err(SessionError::Fix(format!(
+                "a message is not in {}",
+                self.version.as_str()
+            )));
         }
         self.is_logged_on = true;
         let number = number_of(message, tag::MSG_SEQ_NUM)?;
@@ -246,7 +255,7 @@ impl FixSession {
         };
         let fill_gap = |first: u32, end: u32, out: &mut Vec<u8>| {
             if first < end {
-                again(msg_type::SEQUENCE_RESET, first, now).write(out, |fields| {
+                again(msg_type::SEQUENCE_RESET, first, now).write_as(self.version, out, |fields| {
                     fields.flag(tag::GAP_FILL_FLAG, true).number(tag::NEW_SEQ_NO, end);
                 });
             }
@@ -255,7 +264,7 @@ impl FixSession {
         for sent in kept.take_while(|it| it.number < end) {
             fill_gap(next, sent.number, out);
             let header = again(sent.msg_type, sent.number, sent.time);
-            header.write(out, |fields| fields.0.extend_from_slice(&sent.body));
+            header.write_as(self.version, out, |fields| fields.0.extend_from_slice(&sent.body));
             next = sent.number + 1;
         }
         fill_gap(next, end, out);
