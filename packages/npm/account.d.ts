@@ -49,6 +49,7 @@ export declare class Account {
     key: string;
     secret: string;
     _unlimitedKey: Key;
+    _fixSender: string;
     /**
      * @param {Running} server
      * @param {string} name

@@ -1,6 +1,6 @@
 // An account: the requests that a bot could send, and a test's own view of the results.
 
-import { createHmac } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 
 import { decimal, sum, text, units } from './amounts.js';
 import { query, send } from './connection.js';
@@ -40,6 +40,7 @@ const FUTURES_PATHS = { myTrades: 'userTrades' };
  */
 export class Account {
   #marketNumber;
+  _fixSender = '';
 
   /**
    * @param {Running} server
@@ -66,10 +67,13 @@ export class Account {
   static async open(server, name, funds, isUnlimited = false) {
     await server._admin('POST', 'accounts', { name });
     const keys = `accounts/${encodeURIComponent(name)}/keys`;
-    const own = isUnlimited ? undefined : await server._admin('POST', keys, {});
+    // Only an exchange that the fixtures have started lets a sender in without a password.
+    const sender = server._extras.fixOrderEntry && !isUnlimited ? `TEST-${randomBytes(6).toString('hex')}` : '';
+    const own = isUnlimited ? undefined : await server._admin('POST', keys, sender ? { fixSenders: [sender] } : {});
     const unlimited = await server._admin('POST', keys, { permissions: ['TRADE', 'USER_DATA', 'UNLIMITED'] });
     const { key, secret } = own ?? unlimited;
     const account = new Account(server, name, key, secret, unlimited);
+    account._fixSender = sender;
     for (const [asset, amount] of Object.entries(funds)) await account.deposit(asset, amount);
     return account;
   }

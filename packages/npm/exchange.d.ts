@@ -30,6 +30,8 @@ export declare class Exchange extends Trader {
     /** Environment variables for a bot that runs as a separate process, named as in `demo.env`. */
     get environment(): {
         ADMIN_TOKEN?: string | undefined;
+        FIX_OE?: string | undefined;
+        FIX_SENDER_A?: string | undefined;
         BASE_HTTP: string;
         BASE_WS: string;
         KEY_A: string;

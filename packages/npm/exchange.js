@@ -69,7 +69,10 @@ export class Exchange extends Trader {
     const token = this._recorded.length > 0 && { ADMIN_TOKEN: this.server._token() };
     /** @type {Partial<Record<'BASE_HTTPS' | 'BASE_WSS' | 'CA_FILE' | `ITCH_${string}`, string>>} */
     const extras = this.server._extras.environment(this.http, this.ws);
-    return { BASE_HTTP: this.http, BASE_WS: this.ws, KEY_A: this.key, SECRET_A: this.secret, ...token, ...extras };
+    const { fixOrderEntry } = this._lane ?? this.server._extras;
+    const fix = this._fixSender !== '' && { FIX_OE: fixOrderEntry, FIX_SENDER_A: this._fixSender };
+    const own = { BASE_HTTP: this.http, BASE_WS: this.ws, KEY_A: this.key, SECRET_A: this.secret };
+    return { ...own, ...token, ...fix, ...extras };
   }
 
   /**

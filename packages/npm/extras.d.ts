@@ -3,6 +3,7 @@ export declare class Extras {
     #private;
     setting: string;
     hasTls: boolean;
+    fixOrderEntry: string;
     /** @type {Record<string, string>} */
     itch: Record<string, string>;
     /** @param {{ tls?: boolean, itch?: boolean }} [options] */

@@ -1,4 +1,4 @@
-// The demo's features that a test exchange has only on request: TLS and the ITCH feed.
+// The demo's features that a test exchange has only on request, TLS and the ITCH feed, and its FIX port.
 
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,12 +9,13 @@ export class Extras {
   /** @type {string | undefined} */
   #folder;
   hasTls = false;
+  fixOrderEntry = '';
   /** @type {Record<string, string>} */
   itch = {};
 
   /** @param {{ tls?: boolean, itch?: boolean }} [options] */
   constructor({ tls = false, itch = false } = {}) {
-    this.setting = [tls && 'tls', itch && 'itch'].filter(Boolean).join(',') || 'none';
+    this.setting = [tls && 'tls', itch && 'itch', 'fix'].filter(Boolean).join(',');
   }
 
   get caFile() {
@@ -38,6 +39,7 @@ export class Extras {
   read(data) {
     const text = readFileSync(join(data, 'demo.env'), 'utf8');
     this.hasTls = /^BASE_HTTPS=/m.test(text);
+    this.fixOrderEntry = /^FIX_OE=(.*)$/m.exec(text)?.[1] ?? '';
     this.itch = Object.fromEntries([...text.matchAll(/^(ITCH_\w+)=(.*)$/gm)].map((it) => it.slice(1)));
     if (/^CA_FILE=/m.test(text) && !this.#folder) {
       this.#folder = mkdtempSync(join(tmpdir(), 'outcry-tls-'));

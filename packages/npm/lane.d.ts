@@ -13,6 +13,7 @@ export declare class Lane {
     #private;
     http: string;
     ws: string;
+    fixOrderEntry: string;
     isOpen: boolean;
     /**
      * @param {Running} server
@@ -25,7 +26,7 @@ export declare class Lane {
      * @param {string} name
      */
     static open(server: Running, name: string): Promise<Lane | undefined>;
-    /** Opens a free port, or the previous one on a restarted exchange. */
+    /** Opens free ports, or the previous ones on a restarted exchange. */
     listen(): Promise<void>;
     requests(): Promise<RecordedRequest[]>;
     /**

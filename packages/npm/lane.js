@@ -31,6 +31,7 @@ export class Lane {
   #methods = [];
   http = '';
   ws = '';
+  fixOrderEntry = '';
   isOpen = false;
 
   /**
@@ -58,10 +59,17 @@ export class Lane {
     }
   }
 
-  /** Opens a free port, or the previous one on a restarted exchange. */
+  /** Opens free ports, or the previous ones on a restarted exchange. */
   async listen() {
     const port = this.http ? Number(new URL(this.http).port) : 0;
-    const opened = await this.#server._admin('POST', 'lanes', { name: this.#name, record: true, port });
+    const lane = { name: this.#name, record: true, port };
+    const fixPort = Number(this.fixOrderEntry.split(':').at(-1));
+    const opened = await this.#server._admin('POST', 'lanes', { ...lane, fixPort }).catch((error) => {
+      if (!(error instanceof Refused) || fixPort === 0) throw error;
+      // FIX also takes the two ports after that one, and they may be in use.
+      return this.#server._admin('POST', 'lanes', lane);
+    });
+    this.fixOrderEntry = opened.fix?.orderEntry ?? '';
     this.http = opened.http;
     this.ws = opened.ws;
     this.#methods = opened.methods;

@@ -16,6 +16,7 @@ export class Trader extends Account {
    */
   constructor(account, { http, ws }, recorded) {
     super(account.server, account.name, account.key, account.secret, account._unlimitedKey);
+    this._fixSender = account._fixSender;
     this.http = http;
     this.ws = ws;
     this._recorded = recorded;

@@ -1,7 +1,9 @@
-// The options `tls` and `itch`.
+// The options `tls` and `itch`, and the FIX port.
 
+import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { get } from 'node:https';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 
@@ -43,4 +45,17 @@ test('the ITCH feed is on loopback', async () => {
   const exchange = await server.exchange();
   expect(server.itch.ITCH_GROUP).toMatch(/^239\.255\.77\.1:\d+$/);
   expect(exchange.environment.ITCH_SNAPSHOT).toMatch(/^127\.0\.0\.1:\d+$/);
+});
+
+test('a FIX engine logs on without a password', async ({ exchange }) => {
+  const { FIX_OE = '', FIX_SENDER_A } = exchange.environment;
+  const now = new Date().toISOString().replace(/-|Z/g, '').replace('T', '-');
+  const body = `35=A|49=${FIX_SENDER_A}|56=OUTCRY|34=1|52=${now}|98=0|108=0|141=Y|`;
+  const logon = Buffer.from(`8=FIX.4.2|9=${body.length}|${body}`.replaceAll('|', '\x01'));
+  const checksum = String(logon.reduce((sum, byte) => sum + byte, 0) % 256).padStart(3, '0');
+  const [host, port] = FIX_OE.split(':');
+  const socket = connect(Number(port), host);
+  onTestFinished(() => void socket.destroy());
+  socket.write(`${logon}10=${checksum}\x01`);
+  expect(String(await once(socket, 'data'))).toContain('\x0135=A\x01');
 });

@@ -1,8 +1,9 @@
-"""Tests of the options `tls` and `itch`."""
+"""Tests of the options `tls` and `itch`, and of the FIX port."""
 
 import json
 import socket
 import ssl
+import time
 import urllib.request
 
 import pytest
@@ -45,3 +46,17 @@ def test_the_itch_feed_serves_a_snapshot():
         with socket.create_connection((host, int(port)), timeout=60) as connection:
             connection.sendall(b"\x00\x2fL" + b" " * 45 + b"1")
             assert connection.makefile("rb").read(3) == b"\x00\x1fA"
+
+
+def test_a_fix_engine_logs_on_without_a_password_also_after_a_restart():
+    with Server() as server, server.exchange() as exchange:
+        variables = exchange.environment
+        for _ in range(2):
+            now = time.strftime("%Y%m%d-%H:%M:%S", time.gmtime())
+            body = f"35=A|49={variables['FIX_SENDER_A']}|56=OUTCRY|34=1|52={now}|98=0|108=0|141=Y|"
+            logon = f"8=FIX.4.2|9={len(body)}|{body}".replace("|", "\x01").encode()
+            host, port = variables["FIX_OE"].split(":")
+            with socket.create_connection((host, int(port)), timeout=30) as connection:
+                connection.sendall(logon + b"10=%03d\x01" % (sum(logon) % 256))
+                assert b"\x0135=A\x01" in connection.recv(4096)
+            server.restart()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import hmac
 import re
+import secrets
 import time
 from collections.abc import Mapping
 from decimal import Decimal
@@ -40,7 +41,11 @@ class Account:
         self.name = name
         self._market_number = server._market_number
         server._admin("POST", "accounts", {"name": name})
-        own = None if unlimited else self._new_key()
+        # Only an exchange that the fixtures have started lets a sender in without a password.
+        has_sender = server._extras.fix_order_entry is not None and not unlimited
+        self._fix_sender = f"TEST-{secrets.token_hex(6)}" if has_sender else None
+        fields = {"fixSenders": [self._fix_sender]} if has_sender else {}
+        own = None if unlimited else self._new_key(**fields)
         self._unlimited_key = self._new_key(permissions=["TRADE", "USER_DATA", "UNLIMITED"])
         self.key, self.secret = own or self._unlimited_key
         for asset, amount in funds.items():

@@ -72,6 +72,9 @@ class Exchange(Trader):
         """Environment variables for a bot that runs as a separate process, named as in `demo.env`."""
         variables = {"BASE_HTTP": self.http, "BASE_WS": self.ws, "KEY_A": self.key, "SECRET_A": self.secret}
         variables.update(self.server._extras.environment(self.http, self.ws))
+        fix_order_entry = (self._lane or self.server._extras).fix_order_entry
+        if fix_order_entry and self._fix_sender:
+            variables.update(FIX_OE=fix_order_entry, FIX_SENDER_A=self._fix_sender)
         # The bot needs the token to move the clock.
         return {**variables, "ADMIN_TOKEN": self.server._token} if self._recorded_symbols() else variables
 

@@ -1,4 +1,4 @@
-"""The demo's features that a test exchange has only on request: TLS and the ITCH feed."""
+"""The demo's features that a test exchange has only on request, TLS and the ITCH feed, and its FIX port."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ class Extras:
     """The extras of one server. Each of its markets has a new data folder, but all have the same CA."""
 
     def __init__(self, *, tls: bool = False, itch: bool = False) -> None:
-        self.setting = ",".join(name for name, is_on in [("tls", tls), ("itch", itch)] if is_on) or "none"
+        self.setting = ",".join(name for name, is_on in [("tls", tls), ("itch", itch), ("fix", True)] if is_on)
         self.has_tls = False
+        self.fix_order_entry: str | None = None
         self.itch: dict[str, str] = {}
         self._folder: Path | None = None
 
@@ -31,6 +32,7 @@ class Extras:
         """Reads what an exchange that has started offers."""
         variables = dict(it.split("=", 1) for it in shlex.split((data / "demo.env").read_text(encoding="utf-8")))
         self.has_tls = "BASE_HTTPS" in variables
+        self.fix_order_entry = variables.get("FIX_OE")
         self.itch = {name: value for name, value in variables.items() if name.startswith("ITCH_")}
         if "CA_FILE" in variables and self._folder is None:
             self._folder = Path(tempfile.mkdtemp(prefix="outcry-tls-"))

@@ -7,7 +7,7 @@ from difflib import get_close_matches
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
-from outcry.testing.connection import Connection, escaped
+from outcry.testing.connection import Connection, Refused, escaped
 
 if TYPE_CHECKING:
     from outcry.testing.server import Running
@@ -22,15 +22,22 @@ class Lane:
         self._server = server
         self._name = name
         self._requests: deque[dict[str, Any]] = deque(maxlen=REQUESTS_KEPT)
-        self._open(0)
+        self._open(0, 0)
 
     def reopen(self) -> None:
-        """Opens the same port on a restarted exchange."""
+        """Opens the same ports on a restarted exchange."""
         self.connection.close()
-        self._open(urlsplit(self.http).port or 0)
+        port = urlsplit(self.http).port or 0
+        try:
+            self._open(port, urlsplit(f"//{self.fix_order_entry}").port or 0)
+        except Refused:
+            # FIX also takes the two ports after that one, and they may be in use.
+            self._open(port, 0)
 
-    def _open(self, port: int) -> None:
-        opened = self._server._admin("POST", "lanes", {"name": self._name, "record": True, "port": port})
+    def _open(self, port: int, fix_port: int) -> None:
+        lane = {"name": self._name, "record": True, "port": port, "fixPort": fix_port}
+        opened = self._server._admin("POST", "lanes", lane)
+        self.fix_order_entry: str | None = opened.get("fix", {}).get("orderEntry")
         self.http: str = opened["http"]
         self.ws: str = opened["ws"]
         self._methods: list[str] = opened["methods"]
