@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
 HEARTBEAT_SECONDS = 30
 TIME_FORMAT = "%Y%m%d-%H:%M:%S.%f"
-MESSAGE = re.compile(rb"8=FIX\.4\.4\x01.*?\x0110=\d{3}\x01", re.S)
+MESSAGE = re.compile(rb"8=FIX\.4\.[24]\x01.*?\x0110=\d{3}\x01", re.S)
 
 
 def sending_time(ahead=0.0):
@@ -32,6 +32,7 @@ class Session:
     """A session that survives its connections. `receive` returns application messages and rejects in order."""
 
     target = ""
+    version = b"FIX.4.4"
 
     def __init__(self, address, name):
         self.address, self.name = address, name
@@ -62,7 +63,7 @@ class Session:
         header = [(35, kind), (49, self.name), (56, self.target), (34, number)]
         header.append((52, sent_at or sending_time(self.clock_ahead)))
         body = "".join(f"{tag}={value}\x01" for tag, value in [*header, *fields]).encode()
-        message = b"8=FIX.4.4\x019=%d\x01" % len(body) + body
+        message = b"8=%s\x019=%d\x01" % (self.version, len(body)) + body
         return message + b"10=%03d\x01" % (sum(message) % 256)
 
     def send(self, kind, fields=(), sent_at=None):
@@ -172,7 +173,9 @@ class StandardSession(Session):
             self.sent, self.expected = 0, 1
         self.asked_from = None
         fields = [(98, 0), (108, HEARTBEAT_SECONDS), (141, "Y" if self.resets else "N")]
-        self.send("A", [*fields, (553, os.environ["KEY_A"]), (554, os.environ["SECRET_A"])])
+        if self.name != os.environ.get("FIX_SENDER_A"):
+            fields += [(553, os.environ["KEY_A"]), (554, os.environ["SECRET_A"])]
+        self.send("A", fields)
 
     def accept(self, message):
         """Whether it is the next message. One that comes too early is resent with those that are missing."""

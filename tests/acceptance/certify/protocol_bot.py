@@ -1,4 +1,4 @@
-"""A careful bot that trades over FIX or SBE: `protocol_bot.py standard|binance|sbe [DEFECT]`.
+"""A careful bot that trades over FIX or SBE: `protocol_bot.py standard|standard-4.2|binance|sbe [DEFECT]`.
 
 It bids below the market, and cancels after a few seconds. With a defect, it fails the check of that name.
 """
@@ -104,15 +104,19 @@ class Fix(Venue):
 
     def place(self, name, price):
         terms = [(54, 1), (40, 2), (59, 1), (38, QUANTITY), (44, price), *self.timed()]
-        return self.request("D", name, terms, lambda it: it.get(150) != "I")
+        return self.request("D", name, terms, lambda it: not is_status(it))
 
     def cancel(self, name):
         return self.request("F", uuid.uuid4().hex, [(41, name), *self.timed(54, 1)], lambda _: True)
 
 
+def is_status(message):
+    return message.get(150) == "I" or message.get(20) == "3"
+
+
 def error_of(message):
     code = message.get(25016) or message.get(58, "").split(" ")[0]
-    return ApiError(int(code) if code.lstrip("-").isdigit() else -2013 if message.get(150) == "I" else -1000)
+    return ApiError(int(code) if code.lstrip("-").isdigit() else -2013 if is_status(message) else -1000)
 
 
 class Standard(Fix):
@@ -129,7 +133,16 @@ class Standard(Fix):
         return [(60, sending_time()), *([field] if field else [])]
 
     def query(self, name):
-        return self.request("H", name, [(54, 1)], lambda it: it.get(150) == "I")
+        return self.request("H", name, [(54, 1)], is_status)
+
+
+class Standard42(Standard):
+    """It sends its orders without a password."""
+
+    def __init__(self):
+        super().__init__()
+        self.orders.version = self.prices.version = b"FIX.4.2"
+        self.orders.name = os.environ["FIX_SENDER_A"]
 
 
 class Binance(Fix):
@@ -267,4 +280,4 @@ class Bot:
 
 
 if __name__ == "__main__":
-    Bot({"standard": Standard, "binance": Binance, "sbe": Sbe}[sys.argv[1]]()).run()
+    Bot({"standard": Standard, "standard-4.2": Standard42, "binance": Binance, "sbe": Sbe}[sys.argv[1]]()).run()

@@ -57,10 +57,11 @@ WITHOUT_EFFECT = "depth-gap,filter-change,thin-book,fee-in-base,partial-fill,fil
 # For each of its protocols: a few scenarios, and those that cannot be tried with it.
 PROTOCOLS = {
     "standard": ("sequence-gap,reset", "timeout-late stale-read rate-limit clock-drift report-first new-words"),
+    "standard-4.2": ("timeout-filled", "timeout-late stale-read rate-limit clock-drift report-first new-words"),
     "binance": ("timeout-filled", "report-first sequence-gap"),
     "sbe": ("timeout-filled", "sequence-gap"),
 }
-FEW_PROTOCOLS = ["standard"]
+FEW_PROTOCOLS = ["standard", "standard-4.2"]
 PROTOCOL_DEFECTS = [("standard", "resend", "sequence-gap")] + [
     (protocol, *defect)
     for protocol in PROTOCOLS

@@ -37,7 +37,8 @@ TAGS = {
     "MinTradeVol": 562, "MassStatusReqID": 584, "MassStatusReqType": 585, "CollInquiryID": 909,
     "LastRptRequested": 912, "Commission": 12, "SecurityStatusReqID": 324, "SecurityTradingStatus": 326,
     "TradSesReqID": 335, "TradSesStatus": 340, "ExpireDate": 432, "SymbolSfx": 65, "MinQty": 110,
-    "SettlType": 63, "SecurityType": 167,
+    "SettlType": 63, "SecurityType": 167, "ExecTransType": 20, "SenderSubID": 50, "TargetSubID": 57,
+    "OnBehalfOfCompID": 115, "DeliverToCompID": 128,
     # Binance's names and additions.
     "InstrumentReqID": 320, "InstrumentListRequestType": 559, "MinPriceIncrement": 969, "TradeID": 1003,
     "AggressorIndicator": 1057, "TriggerType": 1100, "TriggerAction": 1101, "TriggerPrice": 1102,

@@ -1,4 +1,4 @@
-"""A FIX 4.4 session of the QuickFIX C++ engine, which validates every message against its own FIX44.xml."""
+"""A session of the QuickFIX C++ engine, which validates every message against its own dictionary of that version."""
 
 import sys
 import tempfile
@@ -21,10 +21,10 @@ LogoutTimeout={timeout}
 StartTime=00:00:00
 EndTime=00:00:00
 ResetOnLogon={reset}
-DataDictionary={prefix}/share/quickfix/FIX44.xml
+DataDictionary={prefix}/share/quickfix/{dictionary}.xml
 SocketNodelay=Y
 [SESSION]
-BeginString=FIX.4.4
+BeginString={version}
 SenderCompID={comp_id}
 TargetCompID=OUTCRY
 SocketConnectHost={host}
@@ -33,17 +33,28 @@ SocketConnectPort={port}
 
 
 class Client(quickfix.Application):
-    """After a disconnect, it stays logged out until `log_on` is called."""
+    """After a disconnect, it stays logged out until `log_on` is called. With `sender`, it sends no credentials."""
 
-    def __init__(self, address, username, password, reset_on_logon="N", other_addresses=()):
+    def __init__(
+        self,
+        address,
+        username=None,
+        password=None,
+        reset_on_logon="N",
+        other_addresses=(),
+        version="FIX.4.4",
+        sender=None,
+    ):
         super().__init__()
+        self.version = version
         self.received, self.sent = MessageLog(), MessageLog()
         self.take = self.received.take
         self.is_logged_on = False
-        self._credentials = {"Username": username, "Password": password}
+        self._credentials = {} if sender else {"Username": username, "Password": password}
         self._is_resending = False
         host, port = host_and_port(require_loopback(address))
-        values = dict(host=host, port=port, comp_id=new_id(), reset=reset_on_logon)
+        values = dict(host=host, port=port, comp_id=sender or new_id(), reset=reset_on_logon)
+        values |= dict(version=version, dictionary=version.replace(".", ""))
         with tempfile.NamedTemporaryFile("w") as file:
             file.write(SETTINGS.format(prefix=sys.prefix, timeout=TIMEOUT_SECONDS, **values))
             for number, other in enumerate(other_addresses, 1):
@@ -80,9 +91,9 @@ class Client(quickfix.Application):
     def wait_until_disconnected(self):
         until(lambda: not self.is_logged_on, "the end of the connection")
 
-    def send(self, message_type, **fields):
+    def send(self, message_type, header=None, **fields):
         message = quickfix.Message()
-        set_fields(message.getHeader(), {"MsgType": MESSAGE_TYPES[message_type]})
+        set_fields(message.getHeader(), {"MsgType": MESSAGE_TYPES[message_type], **(header or {})})
         set_fields(message, fields)
         quickfix.Session.sendToTarget(message, self._session_id)
 

@@ -1,4 +1,5 @@
-"""Standard FIX 4.4 with QuickFIX. The tests share one session, so a resend covers the reports of all earlier tests."""
+"""Standard FIX with QuickFIX. The tests of a version share one session, so a resend covers the reports of all earlier
+tests."""
 
 from contextlib import contextmanager
 from decimal import Decimal
@@ -15,24 +16,29 @@ CHANGED_BY_RESEND = {TAGS[name] for name in ("BodyLength", "CheckSum", "PossDupF
 
 
 @contextmanager
-def logged_on(env, port, **options):
+def logged_on(env, port, version, **options):
     """At the end of the session, QuickFIX must have found every message valid, and Logout must be answered."""
-    with Client(env[port], env["KEY_A"], env["SECRET_A"], **options) as client:
+    with Client(env[port], env["KEY_A"], env["SECRET_A"], version=version, **options) as client:
         client.log_on()
         yield client
         client.log_out()
         assert client.sent.all("Reject") + client.sent.all("BusinessMessageReject") == []
 
 
+@pytest.fixture(scope="module", params=["FIX.4.4", "FIX.4.2"])
+def version(request):
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def client(env):
-    with logged_on(env, "FIX_OE") as client:
+def client(env, version):
+    with logged_on(env, "FIX_OE", version) as client:
         yield client
 
 
 @pytest.fixture
-def market_data(env):
-    with logged_on(env, "FIX_MD", reset_on_logon="Y") as client:
+def market_data(env, version):
+    with logged_on(env, "FIX_MD", version, reset_on_logon="Y") as client:
         yield client
 
 
@@ -46,7 +52,7 @@ def order(client, market):
 def fill(client, market, order):
     """The report of a partial fill of `order`."""
     market.buy()
-    return client.take("ExecutionReport", ClOrdID=order["ClOrdID"], ExecType=ExecType.TRADE)
+    return client.take("ExecutionReport", ClOrdID=order["ClOrdID"], **trade(client))
 
 
 @pytest.fixture
@@ -64,7 +70,29 @@ def repriced(client, reduced):
 @pytest.fixture
 def second_fill(client, market, repriced):
     market.buy(price=PRICE + 2 * TICK_SIZE)
-    return client.take("ExecutionReport", ClOrdID=repriced["ClOrdID"], ExecType=ExecType.TRADE)
+    return client.take("ExecutionReport", ClOrdID=repriced["ClOrdID"], **trade(client))
+
+
+def is_old(client):
+    return client.version == "FIX.4.2"
+
+
+def trade(client, status=OrdStatus.PARTIALLY_FILLED):
+    """The fields that mark a fill after which the order has this status."""
+    return dict(ExecType=status, ExecTransType=0) if is_old(client) else dict(ExecType=ExecType.TRADE)
+
+
+def status_report(client):
+    return dict(ExecTransType=3) if is_old(client) else dict(ExecType=ExecType.ORDER_STATUS)
+
+
+def rest_of_ioc(client):
+    """The ExecType and OrdStatus with which an immediate-or-cancel order ends."""
+    return OrdStatus.CANCELED if is_old(client) else OrdStatus.EXPIRED
+
+
+def assert_unsupported(client, message_type):
+    client.take("BusinessMessageReject", RefMsgType=message_type).expect(BusinessRejectReason=3)
 
 
 def place(client, quantity=QUANTITY, price=PRICE, **more):
@@ -74,7 +102,8 @@ def place(client, quantity=QUANTITY, price=PRICE, **more):
 
 def place_expiring_order(client):
     fields = dict(OrderQty=QUANTITY, OrdType=OrdType.LIMIT, Price=PRICE, TimeInForce=TimeInForce.IOC)
-    return client.take("ExecutionReport", ClOrdID=client.request("NewOrderSingle", **fields), ExecType=ExecType.EXPIRED)
+    request = client.request("NewOrderSingle", **fields)
+    return client.take("ExecutionReport", ClOrdID=request, ExecType=rest_of_ioc(client))
 
 
 def replace(client, order, quantity, price):
@@ -112,10 +141,11 @@ def assert_a_missed_fill_arrives_once(client, market, order):
     order.expect(ExecType=ExecType.NEW)
     market.buy(Decimal(order["OrderQty"]))
     client.log_on()
-    fill = client.take("ExecutionReport", ClOrdID=order["ClOrdID"], ExecType=ExecType.TRADE)
+    fields = dict(ClOrdID=order["ClOrdID"], **trade(client, OrdStatus.FILLED))
+    fill = client.take("ExecutionReport", **fields)
     fill.expect(OrdStatus=OrdStatus.FILLED, PossDupFlag="Y")
     client.ping()
-    assert client.received.all("ExecutionReport", ClOrdID=order["ClOrdID"], ExecType=ExecType.TRADE) == [fill]
+    assert client.received.all("ExecutionReport", **fields) == [fill]
     assert not any(message.has(ResetSeqNumFlag="Y") for message in client.received.messages)
 
 
@@ -123,10 +153,31 @@ def test_a_logon_with_key_and_secret_is_accepted(client):
     assert client.is_logged_on
 
 
-def test_a_wrong_password_gets_a_logout_with_the_reason(env):
-    with Client(env["FIX_OE"], env["KEY_A"], "wrong") as client:
+def test_a_wrong_password_gets_a_logout_with_the_reason(env, version):
+    with Client(env["FIX_OE"], env["KEY_A"], "wrong", version=version) as client:
         assert "-2015" in client.take("Logout")["Text"]
         assert not client.is_logged_on
+
+
+@pytest.mark.parametrize("port", ["FIX_OE", "FIX_DC"])
+def test_the_demos_sender_gets_reports_without_a_password(env, version, client, market, port):
+    with logged_on(env, port, version, sender=env["FIX_SENDER_A"], reset_on_logon="Y") as other:
+        other.take("ExecutionReport", ClOrdID=place(client)["ClOrdID"])
+        assert other.sent.take("Logon")["Password"] is None
+
+
+def test_sub_ids_come_back_in_the_header(env, version, market):
+    # Only this connection knows them, so the shared session could not get them again after its crash.
+    with logged_on(env, "FIX_OE", version) as own:
+        report = place(own, header=dict(SenderSubID="ANN", TargetSubID="ALGO", OnBehalfOfCompID="FUND"))
+    report.expect(TargetSubID="ANN", SenderSubID="ALGO", DeliverToCompID="FUND")
+
+
+def test_the_status_of_the_market_and_of_a_symbol_is_reported(client):
+    client.send("TradingSessionStatusRequest", TradSesReqID="market", SubscriptionRequestType=0)
+    client.take("TradingSessionStatus").expect(TradSesStatus=2)
+    client.send("SecurityStatusRequest", SecurityStatusReqID="one", Symbol=SYMBOL, SubscriptionRequestType=0)
+    client.take("SecurityStatus").expect(SecurityTradingStatus=17)
 
 
 def test_a_new_order_is_reported_and_rest_has_it(order, market):
@@ -159,10 +210,13 @@ def test_the_average_price_includes_fills_from_before_a_replacement(second_fill)
 
 def test_the_status_of_one_order_and_of_all_orders_is_reported(client, order, repriced, second_fill):
     client.send("OrderStatusRequest", ClOrdID=repriced["ClOrdID"], Symbol=SYMBOL, Side=Side.SELL)
-    status = client.take("ExecutionReport", ClOrdID=repriced["ClOrdID"], ExecType=ExecType.ORDER_STATUS)
+    status = client.take("ExecutionReport", ClOrdID=repriced["ClOrdID"], **status_report(client))
     status.expect(OrderID=order["OrderID"], OrdStatus=OrdStatus.PARTIALLY_FILLED, CumQty=2 * QUANTITY)
 
     client.send("OrderMassStatusRequest", MassStatusReqID="all", MassStatusReqType=7)
+    if is_old(client):
+        assert_unsupported(client, "AF")
+        return
     status = client.take("ExecutionReport", MassStatusReqID="all")
     status.expect(OrderID=order["OrderID"], ExecType=ExecType.ORDER_STATUS, LastRptRequested="Y")
 
@@ -182,12 +236,12 @@ def test_canceling_an_unknown_order_is_rejected(client):
 def test_a_market_order_fills_at_the_best_bid(client, market):
     market.buy(price=PRICE - TICK_SIZE)
     request = client.request("NewOrderSingle", OrderQty=QUANTITY, OrdType=OrdType.MARKET)
-    report = client.take("ExecutionReport", ClOrdID=request, ExecType=ExecType.TRADE)
+    report = client.take("ExecutionReport", ClOrdID=request, **trade(client, OrdStatus.FILLED))
     report.expect(OrdStatus=OrdStatus.FILLED, LastPx=PRICE - TICK_SIZE, LeavesQty=ZERO)
 
 
 def test_an_immediate_or_cancel_order_expires(client, market):
-    place_expiring_order(client).expect(OrdStatus=OrdStatus.EXPIRED, LeavesQty=ZERO)
+    place_expiring_order(client).expect(OrdStatus=rest_of_ioc(client), LeavesQty=ZERO)
 
 
 def place_stop_order(client, market):
@@ -225,7 +279,7 @@ def test_another_account_keeps_the_place_in_the_queue_and_a_cancel_must_name_it(
     change = client.request("OrderCancelReplaceRequest", Account="other", **fields)
     client.take("ExecutionReport", ClOrdID=change).expect(ExecType=ExecType.REPLACED, Account="other")
     market.buy()
-    client.take("ExecutionReport", ClOrdID=change, ExecType=ExecType.TRADE).expect(Account="other")
+    client.take("ExecutionReport", ClOrdID=change, **trade(client)).expect(Account="other")
     cancel = client.request("OrderCancelRequest", OrigClOrdID=change, OrderQty=4 * QUANTITY, Account="any")
     assert "another Account" in client.take("OrderCancelReject", ClOrdID=cancel)["Text"]
 
@@ -245,13 +299,17 @@ def test_a_missing_required_tag_gets_a_reject(client):
 
 def test_an_unsupported_message_type_gets_a_business_message_reject(client):
     client.send("CollateralInquiry", CollInquiryID="inquiry")
-    client.take("BusinessMessageReject").expect(RefMsgType="BB", BusinessRejectReason=3)
+    assert_unsupported(client, "BB")
 
 
 def test_a_mass_cancel_counts_and_cancels_all_orders(client, market):
     place_stop_order(client, market)
     place(client, price=PRICE + TICK_SIZE).expect(ExecType=ExecType.NEW)
     request = client.request("OrderMassCancelRequest", MassCancelRequestType=1)
+    if is_old(client):
+        assert_unsupported(client, "q")
+        assert len(market.open_orders()) == 2
+        return
     client.take("OrderMassCancelReport", ClOrdID=request).expect(MassCancelResponse=1, TotalAffectedOrders=2)
     assert market.open_orders() == []
 
@@ -291,6 +349,9 @@ def test_the_session_and_its_earlier_reports_survive_a_crash(exchange, client, m
 
 def test_the_security_list_has_the_symbol(market_data):
     market_data.send("SecurityListRequest", SecurityReqID="list", SecurityListRequestType=4)
+    if is_old(market_data):
+        assert_unsupported(market_data, "x")
+        return
     assert SYMBOL in market_data.take("SecurityList", SecurityReqID="list", SecurityRequestResult=0).all("Symbol")
 
 
@@ -324,5 +385,5 @@ def test_a_subscription_gets_a_snapshot_and_updates_unless_its_symbol_is_unknown
 
 def test_exec_ids_are_unique(client, second_fill):
     reports = original_reports(client).values()
-    exec_ids = [report["ExecID"] for report in reports if not report.has(ExecType=ExecType.ORDER_STATUS)]
+    exec_ids = [report["ExecID"] for report in reports if not report.has(**status_report(client))]
     assert len(set(exec_ids)) == len(exec_ids)

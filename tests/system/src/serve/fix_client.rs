@@ -7,7 +7,7 @@ use std::path::Path;
 
 use base64::Engine as _;
 use fix::time::{self, Precision};
-use fix::{Header, frame};
+use fix::{Header, Version, frame};
 use protocol::{MILLISECOND_NS, Stamp};
 use ring::signature::Ed25519KeyPair;
 use sbe::tag_value;
@@ -45,7 +45,9 @@ impl Stream {
 pub(super) struct Client {
     stream: Stream,
     comp_id: &'static str,
-    target: &'static str,
+    pub(super) target: &'static str,
+    /// That of all messages in both directions.
+    pub(super) version: Version,
     pub(super) sent: u32,
     pub(super) received: u32,
     messages: VecDeque<String>,
@@ -98,6 +100,7 @@ impl Client {
             stream,
             comp_id,
             target: "SPOT",
+            version: Version::Fix44,
             sent: 0,
             received: 0,
             messages,
@@ -127,7 +130,7 @@ impl Client {
             orig_sending_time: None,
         };
         let mut bytes = Vec::new();
-        header.write(&mut bytes, |fields| {
+        header.write_as(self.version, &mut bytes, |fields| {
             for (tag, value) in body.split('|').filter_map(|it| it.split_once('=')) {
                 fields.text(tag.parse().unwrap(), value);
             }
@@ -191,7 +194,7 @@ impl Client {
     /// Takes the next whole message of either encoding, as text.
     fn take_message(&mut self) -> Option<Vec<u8>> {
         if self.unread.get(..5)? == b"8=FIX" {
-            let length = frame::next(&self.unread, usize::MAX).unwrap()?;
+            let length = frame::next_of(self.version, &self.unread, usize::MAX).unwrap()?;
             return Some(self.unread.drain(..length).collect());
         }
         let length = sbe::frame::next(&self.unread, usize::MAX).unwrap()?;

@@ -27,6 +27,7 @@ mod feed_live;
 mod feeds;
 mod fix_binance;
 mod fix_client;
+mod fix_clients;
 mod fix_order_fields;
 mod fix_standard;
 mod follow;

@@ -1,0 +1,36 @@
+"""A bot that trades over standard FIX in a backtest."""
+
+import json
+import sys
+
+from candles import walk, write
+from support.commands import run
+
+BOT = r"""
+import os, socket, time, urllib.request
+
+def run(body):
+    headers = {"Authorization": "Bearer " + os.environ["ADMIN_TOKEN"]}
+    urllib.request.urlopen(urllib.request.Request(os.environ["BASE_HTTP"] + "/admin/v1/clock", body, headers))
+
+def ask(number, kind, fields, expected):
+    now = time.strftime("%Y%m%d-%H:%M:%S", time.gmtime())
+    body = f"35={kind}|49={os.environ['FIX_SENDER_A']}|56=OUTCRY|34={number}|52={now}|{fields}|"
+    message = f"8=FIX.4.2|9={len(body)}|{body}".replace("|", "\x01").encode()
+    connection.sendall(message + b"10=%03d\x01" % (sum(message) % 256))
+    received = b""
+    while expected not in received:
+        received += connection.recv(4096) or exit(received)
+
+run(b'{"action": "run", "for": 5400000}')
+connection = socket.create_connection(tuple(os.environ["FIX_OE"].split(":")), timeout=30)
+ask(1, "A", "98=0|108=0", b"35=A")
+ask(2, "D", "11=a|55=ABCUSDT|54=1|38=1|40=1", b"150=2")
+run(b'{"action": "run", "until": "end"}')
+"""
+
+
+def test_a_bot_logs_on_without_a_password_and_its_fill_is_counted(binary, tmp_path):
+    file, result = write(tmp_path / "ABCUSDT_1h.csv", walk(8, 100)), tmp_path / "result.json"
+    run(binary, "backtest", file, "--lockstep", "--json", result, "--", sys.executable, "-c", BOT)
+    assert json.loads(result.read_text())["fills"] == 1
