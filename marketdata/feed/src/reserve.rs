@@ -6,7 +6,6 @@
 use protocol::Side;
 use protocol::feed::FeedLevelChanged;
 
-use crate::adapter::Sink;
 use crate::book::Book;
 
 /// A live book keeps at least this many levels per side, as far as the venue sends them.
@@ -39,10 +38,15 @@ impl PublishedLevels {
     }
 
     /// Publishes how the best levels have changed since the last call.
-    pub(crate) fn publish(&mut self, source: u32, book: &Book, sink: &mut impl Sink) {
+    pub(crate) fn publish(
+        &mut self,
+        source: u32,
+        book: &Book,
+        mut change: impl FnMut(FeedLevelChanged),
+    ) {
         for (side, published) in [Side::Buy, Side::Sell].into_iter().zip(&mut self.sides) {
             let mut set = |price, quantity| {
-                sink.change(FeedLevelChanged { source, side, price, quantity }.into());
+                change(FeedLevelChanged { source, side, price, quantity });
             };
             let mut before = std::mem::take(published).into_iter().peekable();
             published.extend(book.levels(side).take(self.count_max));

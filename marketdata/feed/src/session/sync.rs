@@ -469,7 +469,7 @@ impl SyncContext<'_> {
     #[inline]
     pub(super) fn publish_changes<S: Sink>(&self, source: &mut Source, sink: &mut S) {
         if let Some(published) = &mut source.published_levels {
-            return published.publish(source.id, &source.book, sink);
+            return published.publish(source.id, &source.book, |level| sink.change(level.into()));
         }
         for change in self.changes.iter() {
             let LevelChange { side, price, after: quantity, .. } = *change;
@@ -585,7 +585,7 @@ fn publish_levels(source: &mut Source, sink: &mut impl Sink) {
     source.published_depth = None;
     if let Some(published) = &mut source.published_levels {
         published.clear();
-        return published.publish(source.id, &source.book, sink);
+        return published.publish(source.id, &source.book, |level| sink.change(level.into()));
     }
     for side in [Side::Buy, Side::Sell] {
         for (price, quantity) in source.book.levels(side) {
