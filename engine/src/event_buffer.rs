@@ -13,6 +13,8 @@ const CAPACITY_MIN: usize = 2 << 10;
 const CAPACITY_KEPT_MAX: usize = 1 << 20;
 /// A large buffer reserves this many times its size, so that it is seldom copied. Unused pages cost no memory.
 const RESERVE_FACTOR: usize = 8;
+/// Beyond this, a buffer only doubles, because unused pages do count against a limit on the address space.
+const RESERVE_MAX: usize = 128 << 20;
 
 /// Events in the order in which they happened. Its owner logs, hashes or decodes them, and then clears it.
 ///
@@ -58,7 +60,7 @@ impl EventBuffer {
     fn grow(&mut self, end: usize) -> &mut [u8] {
         let length = end + end.clamp(CAPACITY_MIN, CAPACITY_KEPT_MAX);
         if end > CAPACITY_KEPT_MAX && length > self.bytes.capacity() {
-            self.bytes.reserve_exact(RESERVE_FACTOR * end);
+            self.bytes.reserve_exact((RESERVE_FACTOR * end).min(RESERVE_MAX).max(end));
         }
         self.bytes.resize(length, 0);
         &mut self.bytes[self.length..end]
