@@ -42,13 +42,14 @@ const MIRROR: LongRun =
     system("serve::markets::live::an_exchange_mirrors", "OUTCRY_MIRROR_SECONDS", 60);
 const REPORT_KILLS: LongRun = system("serve::report::killed", "OUTCRY_CRASH_REPORT_RUNS", 200);
 const FANOUT_KILLS: LongRun = system("serve::fanout", "OUTCRY_SOAK_FANOUT", 100);
-const SUITES_WITH_MORE_CASES: [&str; 8] = [
+const SUITES_WITH_MORE_CASES: [&str; 9] = [
     "api_descriptions",
     "backtest_comparison",
     "drills",
     "feed",
     "generated_prices",
     "portable",
+    "spot",
     "unmodified_bots",
     "web_ui",
 ];
@@ -75,6 +76,7 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
         run.run_with(root, scaled(run.default_count).max(SECONDS_MIN), seed)?;
     }
     all_cases(root, seed)?;
+    tiny_sizes(root, seed)?;
     suites(root)?;
     let program = target_folder(root).join("release/outcry");
     soak_cluster::run(root, "neighbours", &["--program", &program.to_string_lossy()])?;
@@ -88,6 +90,15 @@ fn all_cases(root: &Path, seed: u64) -> Result<()> {
     let mut tests = cargo_test(root)?;
     tests.args(["--workspace", "--no-fail-fast"]);
     call(tests.env("OUTCRY_SOAK", "1").env("OUTCRY_SEED", seed.to_string()))
+}
+
+/// Runs the system tests with servers that treat a few orders as they treat thousands.
+fn tiny_sizes(root: &Path, seed: u64) -> Result<()> {
+    const SETTINGS: &str = "server.tiny_sizes=true";
+    println!("── system tests: TESTED_SETTINGS={SETTINGS} OUTCRY_SEED={seed}");
+    let mut tests = cargo_test(root)?;
+    tests.args(["--workspace", "--test", "system"]);
+    call(tests.env("TESTED_SETTINGS", SETTINGS).env("OUTCRY_SEED", seed.to_string()))
 }
 
 /// Runs all scenarios and all bots with a defect, on a release build.
