@@ -345,6 +345,7 @@ impl Engine {
         }
         self.trade_paired_volume(instrument, price, out);
         self.cancel_synthetic_makers(instrument, &makers, out);
+        self.fill_rest_of_market_orders(instrument, out);
         let market = self.venue.market_mut(instrument);
         let collection = market.collection.as_ref().expect("an instrument that collects");
         let unfilled: Vec<OrderIndex> =

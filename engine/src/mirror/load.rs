@@ -14,6 +14,7 @@ impl Engine {
             || view.is::<StagedChangeState>()
             || view.is::<SyntheticState>()
             || view.is::<FillableVolumeState>()
+            || view.is::<PlayedRangeState>()
             || view.is::<SourcePositionSet>()
     }
 
@@ -30,6 +31,12 @@ impl Engine {
         if view.is::<FillableVolumeState>() {
             let FillableVolumeState { instrument, quantity } = view.decode()?;
             return Ok(self.loaded(instrument).map(|mirror| mirror.fillable = Some(quantity)));
+        }
+        if view.is::<PlayedRangeState>() {
+            let range: PlayedRangeState = view.decode()?;
+            return Ok(self
+                .loaded(range.instrument)
+                .map(|mirror| mirror.played_range = Some(range)));
         }
         if view.is::<SourcePositionSet>() {
             let SourcePositionSet { instrument, position } = view.decode()?;

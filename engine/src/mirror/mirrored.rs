@@ -136,6 +136,15 @@ record! { 0x0317, length 12,
     }
 }
 
+record! { 0x0319, length 20,
+    /// The prices that the open candle of a recorded stock has had so far, or those of its last two trades.
+    pub struct PlayedRangeState {
+        pub instrument: InstrumentId,
+        pub lowest: Price,
+        pub highest: Price,
+    }
+}
+
 impl SyntheticState {
     pub(super) fn is_valid(&self) -> bool {
         self.shape.is_valid() && self.price.is_valid() && !self.price.is_zero()
@@ -157,6 +166,8 @@ pub(crate) struct MirroredMarket {
     pub(crate) synthetic: Option<SyntheticState>,
     /// What resting orders can still get of the source's last trade or open candle. `None` is no limit.
     pub(crate) fillable: Option<Quantity>,
+    /// Only a recorded stock has it.
+    pub(crate) played_range: Option<PlayedRangeState>,
     pub(crate) position: Option<SourcePosition>,
     entries: BTreeMap<SourceKey, SourceEntry>,
     unsettled: BTreeSet<SourceKey>,
@@ -172,6 +183,7 @@ impl MirroredMarket {
             staged: None,
             synthetic: None,
             fillable: None,
+            played_range: None,
             position: None,
             entries: BTreeMap::new(),
             unsettled: BTreeSet::new(),
@@ -230,6 +242,7 @@ impl MirroredMarket {
         if let Some(quantity) = self.fillable {
             encode(&FillableVolumeState { instrument, quantity }, out);
         }
+        self.played_range.iter().for_each(|range| encode(range, out));
         if let Some(position) = self.position {
             encode(&SourcePositionSet { instrument, position }, out);
         }

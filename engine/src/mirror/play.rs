@@ -50,6 +50,7 @@ impl Engine {
             if point.is_trade && player.mirror.market().awaits_first_trade() {
                 player.volume_used = player.mirror.open_session(point, points.peek().copied());
             }
+            player.mirror.follow_played_range(point, points.peek().copied());
             if player.mirror.market().is_generated_stock() {
                 player.play_stock(point);
             } else {

@@ -1,12 +1,17 @@
-//! Recorded stocks: their auctions trade at the prices of the recording (docs/internals/rules-stocks.md §48).
+//! Recorded stocks: their auctions trade at the prices of the recording (docs/internals/rules-stocks.md §48 and §50).
 
 use super::commands::MirrorUpdater;
+use super::mirrored::{PlayedRangeState, SourceKey};
 use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
 use crate::matching::auction::{Interest, SourceLevels};
+use crate::matching::book::crosses;
 use crate::matching::market::Market;
 use crate::matching::reference::DailyRange;
+use crate::matching::slab::Order;
+use alloc::vec::Vec;
 use protocol::mirror::CrossingPolicy;
-use protocol::rules::RULES_STOCK_OPERATIONS;
+use protocol::rules::{RULES_SESSION_PRICES, RULES_STOCK_OPERATIONS};
 use protocol::synthetic::SourcePoint;
 use protocol::*;
 
@@ -34,6 +39,26 @@ impl Engine {
         }
         self.venue.market_mut(instrument).collect().until = Stamp::NEVER;
         InstrumentStatus::OpeningAuction
+    }
+
+    /// Fills the market orders that an opening has had too little volume for from the synthetic book, as it would fill
+    /// them a moment later. An order that is only for the auction is left to expire.
+    pub(crate) fn fill_rest_of_market_orders(
+        &mut self,
+        instrument: InstrumentId,
+        out: &mut EventBuffer,
+    ) {
+        let market = self.venue.market(instrument).expect("the instrument exists");
+        let opens =
+            market.rules.status == InstrumentStatus::Trading && !market.awaits_first_trade();
+        if self.rules < RULES_SESSION_PRICES || !opens || !self.is_recorded_stock(market) {
+            return;
+        }
+        let collection = market.collection.as_ref().expect("an instrument that collects");
+        for id in Vec::from_iter(collection.buys.keys().chain(collection.sells.keys()).copied()) {
+            let mut mirror = MirrorUpdater { engine: self, instrument, out };
+            while mirror.fill_from_best_level(id).is_some() {}
+        }
     }
 
     /// Subtracts what the source has traded in an auction from the volume that other orders can get.
@@ -88,6 +113,65 @@ impl Market {
 }
 
 impl MirrorUpdater<'_> {
+    /// Trades a collected market order with one level. Returns `None` if it is closed, or if it cannot trade.
+    fn fill_from_best_level(&mut self, id: OrderId) -> Option<()> {
+        let index = self.engine.orders.find(id)?;
+        let Order { side, price: limit, remaining, account, .. } = *self.engine.orders.get(index);
+        let book = self.engine.current_synthetic_book(self.market());
+        let (price, shown) = book.levels(side.opposite()).next()?;
+        let quantity = remaining.min(shown);
+        let can_trade = crosses(side, limit, price)
+            && !notional(price, quantity).is_zero()
+            && account != self.mirror().account
+            && !self.engine.orders.cold(index).time_in_force.is_for_auction();
+        if !can_trade {
+            return None;
+        }
+        let key = SourceKey { side: side.opposite(), price, order: 0 };
+        let level = self.accept(key, quantity, TimeInForce::Gtc)?;
+        self.engine.rest(level);
+        let counters = &mut self.engine.venue.market_mut(self.instrument).counters;
+        counters.aggregate = counters.aggregate.next();
+        let (buyer, seller) = if side == Side::Buy { (index, level) } else { (level, index) };
+        self.engine.trade_in_auction(buyer, seller, price, quantity, self.out);
+        Some(())
+    }
+
+    /// Adds a point to the played range before it is played. `next` states a volume if the point opens a candle.
+    pub(super) fn follow_played_range(&mut self, point: &SourcePoint, next: Option<&SourcePoint>) {
+        if self.engine.rules < RULES_SESSION_PRICES || !self.engine.is_recorded_stock(self.market())
+        {
+            self.mirror_mut().played_range = None;
+            return;
+        }
+        let last = self.synthetic_mut().price;
+        let opens_candle = point.is_trade && next.is_some_and(|next| !next.is_trade);
+        let (lowest, highest) = match self.mirror().played_range {
+            Some(range) if point.is_continuous || !point.is_trade => (range.lowest, range.highest),
+            _ if opens_candle => (point.price, point.price),
+            _ => (last, last),
+        };
+        self.mirror_mut().played_range = Some(PlayedRangeState {
+            instrument: self.instrument,
+            lowest: lowest.min(point.price),
+            highest: highest.max(point.price),
+        });
+    }
+
+    /// The price of a resting order's fill: its limit, unless the whole played range lies beyond that.
+    pub(super) fn fill_price(&self, side: Side, limit: Price) -> Price {
+        let Some((range, source)) = self.mirror().played_range.zip(self.market().synthetic())
+        else {
+            return limit;
+        };
+        let prices = [range.lowest, range.highest, source.price];
+        if prices.into_iter().all(|price| price != limit && crosses(side, limit, price)) {
+            source.price
+        } else {
+            limit
+        }
+    }
+
     /// Ends the opening auction at the first trade of a session. `next` may state the rest of its candle's volume.
     /// Returns the part of both volumes that the auction has used.
     pub(super) fn open_session(&mut self, first: &SourcePoint, next: Option<&SourcePoint>) -> u64 {

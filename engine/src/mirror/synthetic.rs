@@ -141,7 +141,7 @@ impl Engine {
     }
 
     /// Computes the synthetic book at the source's last price, without what local orders took.
-    fn current_synthetic_book(&self, market: &Market) -> SyntheticBook {
+    pub(super) fn current_synthetic_book(&self, market: &Market) -> SyntheticBook {
         let Some(state) = market.synthetic() else { return SyntheticBook::default() };
         let mut shape = state.shape;
         if self.rules < RULES_NO_TOUCH_FILLS {

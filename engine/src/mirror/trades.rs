@@ -78,7 +78,7 @@ impl MirrorUpdater<'_> {
         }
     }
 
-    /// Fills up to `wanted` of a resting order at its price, with the mirror as the taker. Returns `None` and
+    /// Fills up to `wanted` of a resting order, with the mirror as the taker. Returns `None` and
     /// leaves the order unchanged if that is not possible.
     pub(super) fn fill(
         &mut self,
@@ -86,7 +86,8 @@ impl MirrorUpdater<'_> {
         wanted: u64,
         same_price: bool,
     ) -> Option<Quantity> {
-        let Order { side, price, instrument, .. } = *self.engine.orders.get(maker);
+        let Order { side, price: limit, instrument, .. } = *self.engine.orders.get(maker);
+        let price = self.fill_price(side, limit);
         let shown = self.engine.orders.shown(maker);
         let quantity = shown.min(Quantity(wanted));
         let quote = notional(price, quantity);

@@ -14,7 +14,8 @@ use crate::fix_connections::{FixConnectionState, FixLogonState};
 use crate::futures::records::*;
 use crate::matching::quote_commission::ReservedRateState;
 use crate::mirror::mirrored::{
-    FillableVolumeState, MirrorState, SourceEntryState, StagedChangeState, SyntheticState,
+    FillableVolumeState, MirrorState, PlayedRangeState, SourceEntryState, StagedChangeState,
+    SyntheticState,
 };
 use crate::order_manager::closed_client_ids::{ClosedNameState, ClosedNamesState};
 use crate::order_manager::lists::Stage;
@@ -368,6 +369,7 @@ impl Engine {
         RecordLayout::of::<trading_day::TradingDaySet>(),
         RecordLayout::of::<event::OrderDetailsSet>(),
         RecordLayout::of::<FixLogonState>(),
+        RecordLayout::of::<PlayedRangeState>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -386,6 +388,7 @@ impl Engine {
         const RULES_13_KINDS: usize = 46;
         const RULES_15_KINDS: usize = 48;
         const RULES_18_KINDS: usize = 51;
+        const RULES_19_KINDS: usize = 54;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
@@ -401,6 +404,9 @@ impl Engine {
             }
             rules::RULES_EPOCHS..rules::RULES_STOCK_EXCHANGE => schemas()[RULES_15_KINDS - 1],
             rules::RULES_STOCK_EXCHANGE => schemas()[RULES_18_KINDS - 1],
+            rules::RULES_TRADING_DAYS | rules::RULES_STOCK_OPERATIONS => {
+                schemas()[RULES_19_KINDS - 1]
+            }
             _ => Engine::STATE_SCHEMA,
         }
     }
