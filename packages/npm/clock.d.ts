@@ -17,6 +17,13 @@ export type ClockState = {
     round: number;
     end: string | null;
     damage: string | null;
+    /**
+     * only with stocks
+     */
+    session?: {
+        utcOffset: number;
+        ordersFrom: number | null;
+    };
 };
 /** Times are milliseconds since 1970. A move returns the new time when all of its trades and fills are visible. */
 export declare class Clock {
@@ -49,6 +56,8 @@ export declare class Clock {
      *
      * It yields the open time of the next candle. Candles without data are skipped, so that a bot cannot trade at the
      * price from before a gap. The last candle has no next one: it is played, and the iteration ends.
+     *
+     * If a stock is closed at that time, it pauses in the next opening auction, and yields that time.
      * @param {Duration} interval
      * @returns {AsyncGenerator<number, void>}
      */

@@ -29,6 +29,7 @@ import { checkNames } from './venue.js';
  * @property {number} round
  * @property {string | null} end
  * @property {string | null} damage
+ * @property {{ utcOffset: number, ordersFrom: number | null }} [session] only with stocks
  */
 
 const DAY_MS = 86_400_000;
@@ -94,21 +95,24 @@ export class Clock {
    *
    * It yields the open time of the next candle. Candles without data are skipped, so that a bot cannot trade at the
    * price from before a gap. The last candle has no next one: it is played, and the iteration ends.
+   *
+   * If a stock is closed at that time, it pauses in the next opening auction, and yields that time.
    * @param {Duration} interval
    * @returns {AsyncGenerator<number, void>}
    */
   async *closes(interval) {
     const length = durationMs(interval);
     if (length === 0) throw new RangeError(`the interval is ${interval}: pass a length above zero, such as '1h'`);
-    const offset = length === UNITS_MS.w ? FIRST_MONDAY_MS : 0;
-    const openOf = (/** @type {number} */ time) => time - ((time - offset) % length);
     let state = await this.state();
     const to = state.to ?? Infinity;
-    while (openOf(state.time) + length <= to) {
-      const upcoming = await this.#runToJustBefore(openOf(state.time) + length);
-      if (upcoming === null || upcoming > to) break;
-      await this.#move('run', { until: openOf(upcoming) });
-      yield openOf(upcoming);
+    for (;;) {
+      const boundary = openTime(state.time, length, state) + length;
+      if (boundary > to) break;
+      state = await this.#runToJustBefore(boundary);
+      if (state.next === null || state.next > to) break;
+      const pause = Math.max(openTime(state.next, length, state), boundary, state.session?.ordersFrom ?? 0);
+      await this.#move('run', { until: pause });
+      yield pause;
       // The caller may have moved the clock too.
       state = await this.state();
     }
@@ -117,14 +121,16 @@ export class Clock {
   }
 
   /**
-   * Returns the time of the first update at or after the boundary.
+   * Returns a state whose next update is the first at or after the boundary that an order can meet.
    * @param {number} boundary
    */
   async #runToJustBefore(boundary) {
-    let { next } = await this.#request('POST', { action: 'run', until: boundary - 1 });
+    let state = await this.#request('POST', { action: 'run', until: boundary - 1 });
     // A recording can have finer times than milliseconds.
-    while (next !== null && next < boundary) ({ next } = await this.#request('POST', { action: 'step' }));
-    return next;
+    while (state.next !== null && (state.next < boundary || state.session?.ordersFrom === null)) {
+      state = await this.#request('POST', { action: 'step' });
+    }
+    return state;
   }
 
   /**
@@ -159,6 +165,18 @@ export class Clock {
     const { time, speed, seen } = this.#last;
     return Math.floor(time + (performance.now() - seen) * speed);
   }
+}
+
+/**
+ * The start of the candle that contains this time. The days of a stock are local.
+ * @param {number} time
+ * @param {number} length
+ * @param {ClockState} state
+ */
+function openTime(time, length, state) {
+  const utcOffset = length % DAY_MS === 0 ? (state.session?.utcOffset ?? 0) : 0;
+  const origin = (length === UNITS_MS.w ? FIRST_MONDAY_MS : 0) - utcOffset;
+  return time - ((time - origin) % length);
 }
 
 /** @param {Duration} duration */

@@ -95,6 +95,18 @@ pub fn moved(result: Result<ClockState, String>) -> Result<String, ApiError> {
             None => json.null_field("to"),
         }
         json.number_field("candle", it.candle_ns / protocol::MILLISECOND_NS);
+        if let Some(session) = it.session {
+            json.object_field("session", |json| {
+                json.raw_field(
+                    "utcOffset",
+                    &(i64::from(session.utc_offset_minutes) * 60_000).to_string(),
+                );
+                match session.orders_from {
+                    Some(from) => json.time_field("ordersFrom", from),
+                    None => json.null_field("ordersFrom"),
+                }
+            });
+        }
         if !it.books.is_empty() {
             json.objects_field("books", &it.books, |json, (name, sequence)| {
                 json.text_field("name", name);

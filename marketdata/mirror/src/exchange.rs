@@ -57,9 +57,14 @@ pub(crate) struct Mirror {
 }
 
 impl Mirror {
+    /// The calendar, if the market opens and closes.
+    pub(crate) fn sessions(&self) -> Option<&TradingCalendar> {
+        self.calendar.as_deref().filter(|calendar| calendar.has_sessions())
+    }
+
     /// The calendar, if the engine computes the book and holds its auctions.
     pub(crate) fn stock_calendar(&self) -> Option<&TradingCalendar> {
-        self.calendar.as_deref().filter(|calendar| self.points.is_some() && calendar.has_sessions())
+        self.sessions().filter(|_| self.points.is_some())
     }
 
     /// Whether a stock needs no data from this time on, because its session has ended.

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use bus::Slot;
 use feed::update::{Change, Listing, MarketUpdate};
+use marketdata::mirror::NextSession;
+use protocol::calendar::TradingCalendar;
 use protocol::command::{DefineInstrument, Tick};
 use protocol::mirror::{
     SetSourcePosition, SourceMessage, UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason,
@@ -23,6 +25,7 @@ use crate::gauge::TopLevels;
 use crate::joint_steps::{Step, slice_ends};
 use crate::margins::{Margins, Move};
 use crate::points::{PointQueue, begins_points};
+use crate::rounds::Rounds;
 use crate::source::SourceBook;
 use crate::status::{MirrorStatus, lock};
 use crate::venue_rules::VenueRules;
@@ -59,6 +62,19 @@ fn starts_over(update: &MarketUpdate) -> bool {
 
 fn new_tick(update: &MarketUpdate) -> Option<Price> {
     if let Some(&Change::Tick { tick }) = update.changes.last() { Some(tick) } else { None }
+}
+
+/// The earliest time from `now` on after which a calendar accepts orders until `until`.
+fn accepts_orders_from(calendar: &TradingCalendar, now: Stamp, until: Stamp) -> Option<Stamp> {
+    let mut from = calendar.status_at(now)?.accepts_orders().then_some(now);
+    let mut time = now;
+    while let Some(change) =
+        calendar.next_change(time, |_| true).filter(|change| change.at <= until)
+    {
+        time = change.at;
+        from = if change.status.accepts_orders() { from.or(Some(time)) } else { None };
+    }
+    from
 }
 
 fn fallback(mirror: &Mirror) -> Fallback {
@@ -311,6 +327,25 @@ impl Mirrors {
                 changes.map(|change| change.at).min().unwrap_or(Stamp::NEVER);
         }
         self.exchange.next_phase
+    }
+
+    /// When orders can be placed for the next update, if all mirrors are stocks.
+    pub(crate) fn next_session(&self, now: Stamp, rounds: &Rounds) -> Option<NextSession> {
+        let mirrors = &self.exchange.mirrors;
+        let next = rounds.next_data()?;
+        if !mirrors.iter().all(|mirror| mirror.sessions().is_some()) {
+            return None;
+        }
+        let mirror = mirrors.get(next.listing)?;
+        let calendar = mirror.sessions()?;
+        let mut orders_from = accepts_orders_from(calendar, now, next.time);
+        orders_from.take_if(|_| next.changes.is_empty());
+        // A gap stops the market until its next update, or until the next opening auction.
+        let has_gap = mirror.is_in_gap || rounds.peek().is_some_and(MarketUpdate::is_gap);
+        if has_gap && orders_from == Some(now) {
+            orders_from = Some(next.time);
+        }
+        Some(NextSession { utc_offset_minutes: calendar.offset_minutes_at(next.time), orders_from })
     }
 
     pub(crate) fn next_funding(&self) -> Stamp {

@@ -441,6 +441,7 @@ impl Player {
             to,
             shift_ms: self.rounds.shift_ms(),
             candle_ns: self.status.candle_ns,
+            session: self.mirrors.next_session(self.time, &self.rounds),
             books: self.feed.as_ref().map(RecordedFeed::sequences).unwrap_or_default(),
         };
         *lock(&self.status.clock) = Some(state.clone());

@@ -99,6 +99,10 @@ impl Rounds {
         self.peek().map(|update| update.time)
     }
 
+    pub(crate) fn next_data(&self) -> Option<&MarketUpdate> {
+        self.next.as_ref()
+    }
+
     /// The time that clients see as the next one. The start of a gap is of no use to them.
     pub(crate) fn next_data_time(&self) -> Option<Stamp> {
         self.next.as_ref().or(self.gaps.back()).map(|update| update.time)

@@ -84,6 +84,16 @@ pub struct ClockState {
     pub candle_ns: u64,
     /// The name of each recorded book in the feed, and the sequence of its last update.
     pub books: Vec<(String, u64)>,
+    /// `None` unless all symbols have sessions.
+    pub session: Option<NextSession>,
+}
+
+/// The trading hours of the stock that has the next update.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct NextSession {
+    pub utc_offset_minutes: i16,
+    /// It accepts orders from this time until that update. `None` if no order can meet the update.
+    pub orders_from: Option<Stamp>,
 }
 
 /// The replay speed: the ratio of recorded time to real time, in units of 10^-8.

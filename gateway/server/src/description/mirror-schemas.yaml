@@ -43,4 +43,5 @@
         played: { type: integer }
         round: { type: integer }
         end: { type: [string, "null"], description: Why the recording ended }
+        session: { type: object, description: Only with stocks, properties: { utcOffset: { type: integer }, ordersFrom: { type: [integer, "null"] } } }
         books: { type: array, items: { type: object, properties: { name: { type: string }, sequence: { type: integer } } } }

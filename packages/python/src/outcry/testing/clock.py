@@ -44,9 +44,7 @@ class Clock:
         """The response of `GET /admin/v1/clock`."""
         return self._request("GET")
 
-    def run(
-        self, duration: Duration | None = None, *, until: Time | None = None, speed: Speed | None = None
-    ) -> int:
+    def run(self, duration: Duration | None = None, *, until: Time | None = None, speed: Speed | None = None) -> int:
         """Plays the recording for a duration, until a time, or until "end". Without `speed`, as fast as possible."""
         if duration is not None and until is None:
             return self._move("run", {"for": duration_ms(duration), **_speed(speed)})
@@ -70,6 +68,8 @@ class Clock:
 
         It yields the open time of the next candle. Candles without data are skipped, so that a bot cannot trade at
         the price from before a gap. The last candle has no next one: it is played, and the iteration ends.
+
+        If a stock is closed at that time, it pauses in the next opening auction, and yields that time.
         """
         length = duration_ms(interval)
         if length == 0:
@@ -77,29 +77,27 @@ class Clock:
         return self._closes(length)
 
     def _closes(self, length: int) -> Iterator[int]:
-        offset = _FIRST_MONDAY_MS if length == _UNITS_MS["w"] else 0
         state = self.state()
         end = state["to"] or math.inf
-        while (boundary := state["time"] + length - (state["time"] - offset) % length) <= end:
-            upcoming = self._run_to_just_before(boundary)
-            if upcoming is None or upcoming > end:
+        while (boundary := _open_time(state["time"], length, state) + length) <= end:
+            state = self._run_to_just_before(boundary)
+            if state["next"] is None or state["next"] > end:
                 break
-            opened = upcoming - (upcoming - offset) % length
-            self._move("run", {"until": opened})
-            yield opened
+            pause = max(_open_time(state["next"], length, state), boundary, _orders_from(state) or 0)
+            self._move("run", {"until": pause})
+            yield pause
             # The caller may have moved the clock too.
             state = self.state()
         if self.state()["next"] is not None and self.now() <= end:
             self.run(until="end")
 
-    def _run_to_just_before(self, boundary: int) -> int | None:
-        """Returns the time of the first update at or after the boundary."""
+    def _run_to_just_before(self, boundary: int) -> dict[str, Any]:
+        """Returns a state whose next update is the first at or after the boundary that an order can meet."""
         state = self._request("POST", {"action": "run", "until": boundary - 1})
         # A recording can have finer times than milliseconds.
-        while state["next"] is not None and state["next"] < boundary:
+        while state["next"] is not None and (state["next"] < boundary or _orders_from(state) is None):
             state = self._request("POST", {"action": "step"})
-        upcoming: int | None = state["next"]
-        return upcoming
+        return state
 
     def _move(self, action: str, fields: dict[str, Any]) -> int:
         return int(self._request("POST", {"action": action, **fields})["time"])
@@ -124,6 +122,20 @@ class Clock:
         state, seen = self._last
         speed = float(state["speed"]) if state["running"] and state["speed"] != "max" else 0
         return int(state["time"] + (time.monotonic() - seen) * 1000 * speed)
+
+
+def _open_time(moment: int, length: int, state: dict[str, Any]) -> int:
+    """The start of the candle that contains this moment. The days of a stock are local."""
+    origin = _FIRST_MONDAY_MS if length == _UNITS_MS["w"] else 0
+    if "session" in state and length % _DAY_MS == 0:
+        origin -= state["session"]["utcOffset"]
+    return moment - (moment - origin) % length
+
+
+def _orders_from(state: dict[str, Any]) -> int | None:
+    """The time from which an order can meet the next update; None if none can."""
+    orders_from: int | None = state["session"]["ordersFrom"] if "session" in state else 0
+    return orders_from
 
 
 def duration_ms(duration: Duration) -> int:
