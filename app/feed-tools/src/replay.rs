@@ -117,7 +117,7 @@ impl Input<'_> {
         recording
             .warnings()
             .iter()
-            .chain(recording.caveats())
+            .chain(&recording.caveats())
             .try_for_each(|warning| writeln!(out, "{}", Escaped(warning)))?;
         let mut events = Vec::new();
         let mut sources = Vec::new();

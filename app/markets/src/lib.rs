@@ -14,3 +14,4 @@ pub mod recorded_stocks;
 pub mod replay;
 pub mod schedule;
 pub mod time;
+pub mod trading_hours;

@@ -1,17 +1,25 @@
 //! Gives the stocks of a recording their trading hours (docs/concepts/fills.md).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
+use cli_support::text::count;
 use config::{Config, Instrument, Schedule};
 use feed::update::Detail;
 use protocol::Stamp;
-use recordings::{Calendars, Recording};
+use protocol::date::day_text;
+use recordings::{Recording, SessionFit};
 
 use crate::demo_stocks::CONFIGURATION;
+use crate::trading_hours::{fit_percent, suggest};
 
-/// With less of its data inside, a recording has other hours or a wrong time zone. New York's extended hours give 40.
-const INSIDE_PERCENT_MIN: usize = 40;
+/// With less of its data inside, a recording has other hours or a wrong time zone. New York's extended hours give 40,
+/// and less with a half day. A market that never closes gives at most 27.
+const INSIDE_PERCENT_MIN: u64 = 40;
+const EXTENDED_INSIDE_PERCENT_MIN: u64 = 30;
+/// The most days that a warning names.
+const DAYS_NAMED_MAX: usize = 30;
 
 /// Gives the calendars the offsets of their zones in the years of a replay.
 pub fn cover_year(instruments: &mut [Instrument], start: Stamp) {
@@ -52,35 +60,152 @@ pub fn fit_to_sessions(
             .iter()
             .map(|listing| matches!(listing.detail, Detail::Trades | Detail::Synthetic)),
     );
-    let takes_usual = |index: usize| is_played[index] && configured[index].is_none();
-    if let Some(schedule) = &mut usual {
-        schedule.cover_time(recording.start());
-        let percent = recording.percent_in_sessions(&schedule.calendar, takes_usual)?;
-        if percent < INSIDE_PERCENT_MIN {
-            recording.add_caveat(format!(
-                "Only {percent} % of the data lies in the trading hours of --stocks, so the market is always open and \
-                 has no auctions. If the times are local, name their zone with --timezone. For another exchange, give \
-                 the symbols a calendar with --config."
-            ));
-            usual = None;
-        }
-    }
-    let added =
-        Vec::from_iter((0..defined.len()).map(|index| usual.filter(|_| takes_usual(index))));
-    let calendars = Calendars::from_iter((0..defined.len()).map(|index| {
+    usual.iter_mut().for_each(|schedule| schedule.cover_time(recording.start()));
+    let mut added = Vec::from_iter(
+        (0..defined.len())
+            .map(|index| usual.filter(|_| is_played[index] && configured[index].is_none())),
+    );
+    let calendars = Vec::from_iter((0..defined.len()).map(|index| {
         let schedule = configured[index].map_or(added[index], |instrument| instrument.calendar)?;
         (is_played[index] && schedule.calendar.has_sessions()).then(|| Arc::new(schedule.calendar))
     }));
-    let Some(first) = calendars.iter().flatten().next() else { return Ok(added) };
-    let percent =
-        recording.percent_in_sessions(first, |index| calendars[index].as_ref() == Some(first))?;
-    if percent < 100 {
-        recording.add_caveat(format!(
-            "{} % of the data lies outside the trading hours, where no order fills. If the times are local, name their \
-             zone with --timezone.",
-            100 - percent
-        ));
+    if calendars.iter().all(Option::is_none) {
+        return Ok(added);
     }
-    recording.set_calendars(calendars)?;
+    let mut fits = recording.fit(&calendars)?;
+    let has_local_times = recording.has_local_times();
+    let mut caveats = Vec::new();
+    let of_usual = Stocks::of(&fits, |index| added[index].is_some(), has_local_times);
+    if let Some(caveat) = of_usual.misfit() {
+        caveats.push(caveat);
+        for (fit, schedule) in fits.iter_mut().zip(&mut added) {
+            fit.take_if(|_| schedule.take().is_some());
+        }
+    } else {
+        caveats.extend(of_usual.caveats());
+    }
+    let of_configured = Stocks::of(&fits, |index| added[index].is_none(), has_local_times);
+    caveats.extend(Stocks { are_configured: true, ..of_configured }.caveats());
+    if fits.iter().any(Option::is_some) {
+        ensure!(
+            fits.iter().any(|fit| fit.as_ref().is_none_or(|fit| fit.inside > 0)),
+            "no data lies in the trading hours. {}",
+            caveats.join(" ")
+        );
+        recording.set_sessions(&fits)?;
+    }
+    caveats.into_iter().for_each(|caveat| recording.add_caveat(caveat));
     Ok(added)
+}
+
+/// Stocks that share their warnings.
+struct Stocks<'a> {
+    fits: Vec<&'a SessionFit>,
+    has_local_times: bool,
+    /// Their calendars are those of the configuration, which `--hours` does not replace.
+    are_configured: bool,
+}
+
+impl<'a> Stocks<'a> {
+    fn of(
+        fits: &'a [Option<SessionFit>],
+        is_chosen: impl Fn(usize) -> bool,
+        has_local_times: bool,
+    ) -> Stocks<'a> {
+        let chosen = fits.iter().enumerate().filter(|(index, _)| is_chosen(*index));
+        let fits = chosen.filter_map(|(_, fit)| fit.as_ref()).collect();
+        Stocks { fits, has_local_times, are_configured: false }
+    }
+
+    /// The share of all data that `part` counts, rounded up.
+    fn percent(&self, part: impl Fn(&SessionFit) -> u64) -> u64 {
+        let all: u64 =
+            self.fits.iter().map(|fit| fit.inside + fit.outside + fit.on_closed_days).sum();
+        (100 * self.fits.iter().map(|fit| part(fit)).sum::<u64>()).div_ceil(all.max(1))
+    }
+
+    /// The warning if the data is not that of these hours.
+    fn misfit(&self) -> Option<String> {
+        let percent = 100 - self.percent(|fit| fit.outside + fit.on_closed_days);
+        let is_extended = self.fits.iter().any(|fit| fit.has_extended_hours);
+        if percent >= if is_extended { EXTENDED_INSIDE_PERCENT_MIN } else { INSIDE_PERCENT_MIN } {
+            return None;
+        }
+        Some(format!(
+            "Only {percent} % of the data lies in the trading hours of --stocks, so the market is always open and has \
+             no auctions.{}",
+            self.next_step(true)
+        ))
+    }
+
+    fn caveats(&self) -> Vec<String> {
+        let mut caveats = Vec::new();
+        if self.fits.iter().any(|fit| fit.sessions.has_foreign_dates) {
+            caveats.push("The candles begin in another time zone than the calendar's. They are played on their dates, in its hours.".to_owned());
+        }
+        let closed = BTreeSet::from_iter(self.fits.iter().flat_map(|fit| &fit.closed_days));
+        if !closed.is_empty() {
+            let named = closed.iter().take(DAYS_NAMED_MAX).map(|date| day_text((**date).into()));
+            let more = if closed.len() > DAYS_NAMED_MAX { " and later ones" } else { "" };
+            caveats.push(format!(
+                "The data of {} is left out, because the calendar is closed then: {}{more}.",
+                count(closed.len(), "day"),
+                Vec::from_iter(named).join(", ")
+            ));
+        }
+        let is_other_exchange = !caveats.is_empty();
+        let outside = self.percent(|fit| fit.outside);
+        if outside > 0 {
+            caveats.push(format!(
+                "{outside} % of the data lies outside the trading hours, and is left out."
+            ));
+        }
+        if let Some(last) = caveats.last_mut() {
+            *last += &self.next_step(is_other_exchange);
+        }
+        if self.fits.iter().any(|fit| fit.has_cut_candles && fit.has_extended_hours) {
+            caveats.push(
+                "Some candles reach beyond the open or the close, so the sessions have prices of the extended hours. \
+                 Use shorter candles."
+                    .to_owned(),
+            );
+        }
+        caveats
+    }
+
+    /// Sentences that begin with a space. Without `is_other_exchange`, the calendar may well be right.
+    fn next_step(&self, is_other_exchange: bool) -> String {
+        let Some(worst) = self.fits.iter().max_by_key(|fit| fit.outside + fit.on_closed_days)
+        else {
+            return String::new();
+        };
+        let calendar = &worst.sessions.calendar;
+        let own_zone = if calendar.zone.is_empty() { "UTC" } else { calendar.zone.as_str() };
+        let own_percent = fit_percent(calendar, &worst.sample);
+        let suggestion = suggest(&worst.sample, self.has_local_times)
+            .filter(|suggestion| is_other_exchange || suggestion.percent > own_percent);
+        if let Some(suggestion) = suggestion.filter(|_| !self.are_configured) {
+            let hours = suggestion.hours;
+            let zone = hours.split(',').next().unwrap_or_default();
+            return if !suggestion.needs_timezone {
+                format!(" The times fit `--hours {hours}`, which has no holidays.")
+            } else if zone == own_zone {
+                format!(" The times fit `--timezone {zone}`.")
+            } else {
+                format!(" The times fit `--timezone {zone} --hours {hours}`.")
+            };
+        }
+        let mut step = String::new();
+        if self.has_local_times {
+            step += &format!(
+                " If the times are local, name their zone, as in `--timezone {own_zone}`."
+            );
+        }
+        if is_other_exchange && self.are_configured {
+            step += " Check the calendar in the configuration.";
+        } else if is_other_exchange {
+            step += " For another exchange, give its zone and hours, as in `--hours Europe/Berlin,09:00-17:30`. These have no holidays.";
+        }
+        step
+    }
 }

@@ -147,7 +147,7 @@ impl Results {
         }
         warnings.extend(slippage_warning(summary, exchange));
         warnings.extend_from_slice(&exchange.tick_warnings);
-        warnings.extend_from_slice(exchange.recording.caveats());
+        warnings.extend(exchange.recording.caveats());
         warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
         Ok(Finished { whole, liquidations: self.liquidations, has_gaps: self.has_gaps })
     }

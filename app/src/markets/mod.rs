@@ -18,6 +18,7 @@ use marketdata::names::Pair;
 use markets::demo::{DemoMarket, parse_pairs};
 use markets::generated_recording::{self, GeneratedRecording, SYMBOL_DEFAULT};
 use markets::schedule::Playback;
+use markets::trading_hours::TradingHours;
 use markets::{contracts, recorded_stocks, time};
 use protocol::Stamp;
 use protocol::synthetic::BookShape;
@@ -51,6 +52,9 @@ pub struct Markets {
     pub funding_rate: Option<i64>,
     #[command(flatten)]
     pub read: ReadOptions,
+    /// Play the recording as stocks with these hours from Monday to Friday, as in Asia/Tokyo,09:00-11:30,12:30-15:30
+    #[arg(long, value_name = "ZONE,OPEN-CLOSE,…", requires = "market", conflicts_with = "futures")]
+    pub hours: Option<TradingHours>,
     #[command(flatten)]
     pub prices: PriceFlags,
     #[command(flatten)]
@@ -90,7 +94,8 @@ impl Markets {
 
     pub(crate) fn check_file_flags(&self) -> Result<()> {
         ensure!(
-            (!self.market.is_empty() && !self.is_generated()) || !self.read.is_given(),
+            (!self.market.is_empty() && !self.is_generated())
+                || !(self.read.is_given() || self.hours.is_some()),
             "--timezone and the other flags about files need a recording: add --market FILE"
         );
         ensure!(

@@ -14,6 +14,7 @@ use marketdata::{CandleState, Past, PastLimits};
 use markets::contracts::{self, MirroredContract};
 use markets::demo::DemoMarket;
 use markets::replay::Replay;
+use markets::trading_hours::TradingHours;
 use markets::{instruments, recorded_stocks};
 use mirror::MirrorStatus;
 use node::offline::Folder;
@@ -136,10 +137,13 @@ fn open_files(
     let define = |listings: &[Listing]| instruments::define(listings, &[], markets.futures);
     let mut schedules = Vec::new();
     if !markets.is_shifted() {
-        let usual = are_stocks.then(|| recorded_stocks::usual_schedule(config)).transpose()?;
+        let usual = match markets.hours {
+            Some(TradingHours(schedule)) => Some(schedule),
+            None => are_stocks.then(|| recorded_stocks::usual_schedule(config)).transpose()?,
+        };
         let defined = define(recording.listings())?;
         schedules = recorded_stocks::fit_to_sessions(&mut recording, &defined, config, usual)?;
-    } else if are_stocks {
+    } else if are_stocks || markets.hours.is_some() {
         let caveat = "The recording is shifted in time, so its stocks have no trading hours and no auctions.";
         recording.add_caveat(caveat.to_owned());
     }
@@ -162,7 +166,7 @@ fn prepare_replay(
     recording
         .warnings()
         .iter()
-        .chain(recording.caveats())
+        .chain(&recording.caveats())
         .for_each(|warning| warn!("{}", Escaped(warning)));
     let (trades, candles) = (config.local.gateway.history.trades, config.local.past_candles);
     Replay::prepare(recording, &markets.playback(), PastLimits { trades, candles }, signals)

@@ -1,14 +1,14 @@
 //! Reads a recording again after a run, to find what the result owes to generated prices and to impossible data.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cli_support::progress::Progress;
 use cli_support::text::count;
-use feed::update::{Change, Listing};
+use feed::update::{Change, Listing, MarketUpdate};
 use pnl::text::{exact, rounded, signed, time};
 use pnl::{FillRow, LEFTOVER_PARTS, mul_div};
 use protocol::{Amount, InstrumentDefinition, InstrumentId, MILLISECOND_NS, SCALE, Side, Stamp};
-use recordings::{Anomalies, Jump, Recording, step_time};
+use recordings::{Anomalies, Jump, Recording, Sessions};
 
 use crate::{Outcome, Revaluation};
 
@@ -40,6 +40,10 @@ struct Symbol<'a> {
     /// The number of fills that have been revalued.
     revalued: usize,
     anomalies: Anomalies,
+    /// `None` unless it is a stock.
+    sessions: Option<&'a Sessions>,
+    /// The recorded time of its first price in the run.
+    first_price: Option<Stamp>,
 }
 
 /// Damage ends the reading where it has ended the run.
@@ -54,25 +58,39 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
     for fill in &outcome.history.fills {
         fills.entry(outcome.symbol(fill.instrument)).or_default().push(fill);
     }
-    let mut symbols =
-        Vec::from_iter(played.instruments.iter().map(|&(definition, deposited)| Symbol {
+    let mut symbols = Vec::from_iter(played.instruments.iter().enumerate().map(
+        |(listing, &(definition, deposited))| Symbol {
             definition,
             deposited,
             fills: fills.remove(definition.symbol.as_str()).unwrap_or_default(),
             revalued: 0,
             anomalies: Anomalies::default(),
-        }));
+            sessions: played.recording.sessions(listing),
+            first_price: None,
+        },
+    ));
     let shift_ns = outcome.shift_ms * MILLISECOND_NS.cast_signed();
     let shifted = |time: Stamp| Stamp(time.0.saturating_add_signed(shift_ns));
     let mut progress = Progress::new("checking the data", true);
-    let updates = updates.flatten().take_while(|update| shifted(update.time) <= outcome.summary.to);
-    for (update, count) in updates.zip(1..) {
+    let mut updates = updates.flatten().filter(|update| !update.changes.is_empty()).peekable();
+    let of_run =
+        std::iter::from_fn(|| updates.next_if(|update| shifted(update.time) <= outcome.summary.to));
+    for (update, count) in of_run.zip(1..) {
         progress.count(count, "steps");
         let symbol = &mut symbols[update.listing];
         symbol.anomalies.follow(&update, played.listings[update.listing].tick_at(update.time));
-        let Some(Change::Candle(candle)) = update.changes.last() else { continue };
+        let candle = match update.changes.last() {
+            Some(Change::Candle(candle)) => Some(candle),
+            _ => None,
+        };
+        let last_time = candle.map_or(update.time, |candle| candle.until);
+        if !update.is_gap() && shifted(last_time) >= outcome.summary.from {
+            symbol.first_price.get_or_insert(update.time);
+        }
+        let Some(candle) = candle else { continue };
         let revaluations = review.revaluations.get_or_insert_default();
-        let generated = shifted(step_time(update.time, candle.until, 1))..=shifted(candle.until);
+        let first_step = played.recording.first_step(update.listing, update.time, candle.until);
+        let generated = shifted(first_step)..=shifted(candle.until);
         while let Some(fill) =
             symbol.fills.get(symbol.revalued).filter(|fill| fill.time <= *generated.end())
         {
@@ -80,6 +98,7 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
             symbol.revalued += 1;
         }
     }
+    keep_real_ends(&mut symbols, outcome.summary.to, updates);
     symbols.iter().for_each(|symbol| symbol.add_warnings(outcome, &mut review));
     for warnings in [&mut review.leading_warnings, &mut review.warnings] {
         if warnings.len() > WARNINGS_MAX {
@@ -92,10 +111,35 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
     review
 }
 
+/// The data of a stock has ended only if it has missed a session, and the rest of the recording has no more of it.
+fn keep_real_ends(
+    symbols: &mut [Symbol<'_>],
+    end: Stamp,
+    mut later: impl Iterator<Item = MarketUpdate>,
+) {
+    let mut undecided = BTreeSet::new();
+    for (listing, symbol) in symbols.iter_mut().enumerate() {
+        let Some(sessions) = symbol.sessions else { continue };
+        symbol.anomalies.ended.take_if(|ended| sessions.trading_ns(*ended, end) < MILLISECOND_NS);
+        undecided.extend(symbol.anomalies.ended.map(|_| listing));
+    }
+    while !undecided.is_empty()
+        && let Some(update) = later.next()
+    {
+        if !update.is_gap() && undecided.remove(&update.listing) {
+            symbols[update.listing].anomalies.ended = None;
+        }
+    }
+}
+
 impl Symbol<'_> {
     fn add_warnings(&self, outcome: &Outcome, review: &mut Review) {
         let InstrumentDefinition { symbol, base, quote, .. } = self.definition;
-        let start = outcome.recorded(outcome.summary.from);
+        let mut start = outcome.recorded(outcome.summary.from);
+        if self.sessions.is_some() {
+            // The run may begin in the night before the first price.
+            start = self.first_price.map_or(Stamp::NEVER, |first| first.max(start));
+        }
         for &Jump { time: at, from, to } in
             self.anomalies.jumps.iter().filter(|jump| jump.time > start)
         {
@@ -120,7 +164,7 @@ impl Symbol<'_> {
                 signed(rounded(effect, 2))
             ));
         }
-        let in_idle_hours = self.anomalies.without_volume().flat_map(|span| {
+        let in_idle_hours = self.anomalies.without_volume(self.sessions).flat_map(|span| {
             let before =
                 |end: Stamp| self.fills.partition_point(|fill| outcome.recorded(fill.time) < end);
             &self.fills[before(*span.start())..before(Stamp(span.end().0 + 1))]
@@ -138,9 +182,10 @@ impl Symbol<'_> {
         {
             review.leading_warnings.push(format!(
                 "The data of {symbol} ends at {}, and the bot still holds {} {base}. That counts at its last price, \
-                 although a delisted coin may be worth nothing.",
+                 although a delisted {} may be worth nothing.",
                 time(ended),
-                exact(held)
+                exact(held),
+                if self.sessions.is_some() { "stock" } else { "coin" }
             ));
         }
     }

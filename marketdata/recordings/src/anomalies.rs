@@ -5,6 +5,8 @@ use std::ops::RangeInclusive;
 use feed::update::{Change, MarketUpdate};
 use protocol::{MILLISECOND_NS, MINUTE_NS, Price, Stamp};
 
+use crate::sessions::Sessions;
+
 /// A jump is suspect from this ratio of the higher price to the lower, in tenths. A split of 3 for 2 has 15.
 const JUMP_TENTHS_MIN: u128 = 14;
 /// A coin whose price is a few ticks makes such jumps all the time.
@@ -60,9 +62,17 @@ impl Anomalies {
         }
     }
 
-    /// The times of an hour or more without volume, unless no candle has any.
-    pub fn without_volume(&self) -> impl Iterator<Item = &RangeInclusive<Stamp>> {
-        self.idle.iter().filter(|span| self.has_volume && is_long(span))
+    /// The times of an hour or more without volume, unless no candle has any. Of a stock, only the sessions count.
+    pub fn without_volume(
+        &self,
+        sessions: Option<&Sessions>,
+    ) -> impl Iterator<Item = &RangeInclusive<Stamp>> {
+        let trades_long = move |span: &RangeInclusive<Stamp>| {
+            sessions.is_none_or(|sessions| {
+                sessions.trading_ns(*span.start(), *span.end()) >= IDLE_NS_MIN
+            })
+        };
+        self.idle.iter().filter(move |span| self.has_volume && is_long(span) && trades_long(span))
     }
 
     fn check_jump(&mut self, time: Stamp, to: Price, tick: Price) {

@@ -50,7 +50,11 @@ impl Part for GeneratedTrades {
         let mut is_closed = vec![false; count];
         let times = (self.span.start.0..self.span.end.0).step_by(SECOND_NS as usize);
         let steps = times.flat_map(move |time| (0..count).map(move |index| (Stamp(time), index)));
-        Ok(Box::new(steps.filter_map(move |(time, listing)| {
+        // An update without changes lets the clock run to the end, although all markets are closed by then.
+        let time = Stamp(self.span.end.0 - 1);
+        let ends_closed = self.prices.iter().all(|prices| prices.is_closed(time));
+        let end = ends_closed.then(|| Ok(MarketUpdate { time, ..MarketUpdate::default() }));
+        let trades = steps.filter_map(move |(time, listing)| {
             let prices = &self.prices[listing];
             let was_closed = is_closed[listing];
             if time.0.is_multiple_of(MINUTE_NS) || time == self.span.start {
@@ -63,6 +67,7 @@ impl Part for GeneratedTrades {
             let SourcePoint { taker, price, quantity, .. } = prices.path.trade(time);
             let changes = vec![Change::Trade { taker, price, quantity }];
             Some(Ok(MarketUpdate { listing, time, update_id: 0, changes }))
-        })))
+        });
+        Ok(Box::new(trades.chain(end)))
     }
 }

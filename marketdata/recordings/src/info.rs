@@ -101,7 +101,7 @@ fn print_anomalies(anomalies: &Anomalies, out: &mut dyn Write) -> io::Result<()>
             shown(time.0)
         )?;
     }
-    let mut idle = anomalies.without_volume();
+    let mut idle = anomalies.without_volume(None);
     for times in idle.by_ref().take(GAPS_SHOWN_MAX) {
         writeln!(out, "  volume  none from {}", span(times.start().0, times.end().0))?;
     }

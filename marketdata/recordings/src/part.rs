@@ -56,6 +56,8 @@ pub(crate) struct Findings {
     pub(crate) damage: Vec<String>,
     /// Errors of files that are unusable.
     pub(crate) rejections: Vec<Error>,
+    /// Some file has times of day without a zone, and none was given.
+    pub(crate) has_local_times: bool,
     /// The number of files of mark prices or funding rates.
     pub(crate) contract_files: usize,
     /// All symbols found, selected or not.

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
-use feed::update::{Change, Detail, Listing, MarketUpdate};
+use feed::update::{Detail, Listing, MarketUpdate};
+use protocol::Stamp;
 use protocol::calendar::TradingCalendar;
 use protocol::synthetic::BookShape;
-use protocol::{DAY_NS, Stamp};
 
 use crate::archives::Archives;
 use crate::captured::CaptureFiles;
@@ -25,16 +25,14 @@ use crate::gaps::WithGaps;
 use crate::generated::{GeneratedPrices, GeneratedTrades};
 use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, UpdateIterator};
-use crate::path::{Expanded, with_depth};
-use crate::sessions::{self, Calendars, InSessions};
+use crate::path::{Expanded, step_time, step_time_in, with_depth};
+use crate::session_fit::SessionFit;
+use crate::sessions::{InSessions, Sessions};
 use crate::symbol::{Options, assets, is_same, multiplier_in};
 use crate::ticks::{TickChanges, TickFinder};
 
 /// The maximum number of symbols that an error message lists.
 const NAMED_MAX: usize = 20;
-/// The data that is compared with a calendar: that of the first week, up to this many updates.
-const COMPARED_NS: u64 = 7 * DAY_NS;
-const COMPARED_MAX: usize = 1_000_000;
 
 /// A recorded market. Its files must stay as they are while it is in use.
 pub struct Recording {
@@ -47,10 +45,14 @@ pub struct Recording {
     has_mixed_books: bool,
     /// `None` unless mark prices and funding rates are played.
     contracts: Option<Arc<ContractFiles>>,
-    /// Empty unless a listing is a stock.
-    calendars: Calendars,
+    /// Both are empty unless a listing is a stock.
+    sessions: Vec<Option<Sessions>>,
+    last_played: Vec<Option<Stamp>>,
+    has_local_times: bool,
     warnings: Vec<String>,
     caveats: Vec<String>,
+    /// The sessions decide this one.
+    grid_caveat: Option<String>,
 }
 
 struct NamedPart {
@@ -82,9 +84,12 @@ impl Recording {
             shape,
             has_mixed_books: false,
             contracts: None,
-            calendars: Vec::new(),
+            sessions: Vec::new(),
+            last_played: Vec::new(),
+            has_local_times: false,
             warnings: Vec::new(),
-            caveats: caveats::of(&listings, std::iter::empty()),
+            caveats: caveats::of(&listings),
+            grid_caveat: None,
             parts: vec![NamedPart {
                 name: "generated prices".to_owned(),
                 listing_indices: (0..listings.len()).map(Some).collect(),
@@ -106,46 +111,67 @@ impl Recording {
     pub fn end(&self) -> Option<Stamp> {
         let ends = self.parts.iter().map(|it| it.part.end());
         let end = Stamp(ends.collect::<Option<Vec<_>>>()?.into_iter().max()?);
-        let stocks = self.calendars.iter().zip(&self.listings);
-        let closes = stocks.filter_map(|(calendar, listing)| {
-            Some(sessions::end_with_auction(calendar.as_ref()?, listing, end))
+        let stocks = self.sessions.iter().zip(&self.last_played);
+        let closes = stocks.filter_map(|(sessions, last)| {
+            let last = (*last)?;
+            Some(sessions.as_ref()?.close_after(last, end).unwrap_or(last))
         });
-        Some(closes.max().unwrap_or(end))
+        Some(closes.fold(end, Stamp::max))
     }
 
-    /// Of the first minutes in which the chosen listings have data, the percentage with continuous trading.
-    pub fn percent_in_sessions(
+    /// Reads all data, and compares each listing that has a calendar with it. Call it before [`Recording::set_sessions`].
+    pub fn fit(
         &self,
-        calendar: &TradingCalendar,
-        is_chosen: impl Fn(usize) -> bool,
-    ) -> Result<usize> {
-        let updates = MergedUpdates::new(self.lanes(self.start, None)?, self.listings.len());
-        let chosen =
-            updates.flatten().take(COMPARED_MAX).filter(|update| is_chosen(update.listing));
-        let mut minutes = BTreeMap::new();
-        let mut first = Stamp::NEVER;
-        for update in chosen {
-            first = first.min(update.time);
-            if update.time.0 >= first.0 + COMPARED_NS {
-                break;
-            }
-            let until = match update.changes.last() {
-                Some(Change::Candle(candle)) => candle.until,
-                _ => update.time,
-            };
-            let is_inside = || sessions::trading_time(calendar, update.time, until).is_some();
-            minutes.entry(update.time.minute()).or_insert_with(is_inside);
+        calendars: &[Option<Arc<TradingCalendar>>],
+    ) -> Result<Vec<Option<SessionFit>>> {
+        let mut fits =
+            Vec::from_iter(self.listings.iter().zip(calendars).map(|(listing, calendar)| {
+                calendar
+                    .as_ref()
+                    .map_or(Vec::new(), |calendar| SessionFit::candidates(listing, calendar))
+            }));
+        let mut progress = Progress::new("finding the sessions", true);
+        // Damage ends this where it will end the replay.
+        let updates = MergedUpdates::new(self.lanes(Stamp(0), None)?, self.listings.len());
+        for (update, count) in updates.flatten().zip(1..) {
+            progress.count(count, "steps");
+            fits[update.listing].iter_mut().for_each(|fit| fit.follow(&update));
         }
-        let inside = minutes.values().filter(|is_inside| **is_inside).count();
-        Ok((100 * inside).checked_div(minutes.len()).unwrap_or(100))
+        Ok(fits.into_iter().map(SessionFit::best).collect())
     }
 
-    /// Plays the candles of these listings inside their sessions, and the last closing auction after them.
-    pub fn set_calendars(&mut self, calendars: Calendars) -> Result<()> {
-        assert_eq!(calendars.len(), self.listings.len());
-        self.calendars = calendars;
+    /// Plays these listings only in their sessions, and the last closing auction after them.
+    pub fn set_sessions(&mut self, fits: &[Option<SessionFit>]) -> Result<()> {
+        assert_eq!(fits.len(), self.listings.len());
+        self.sessions = fits.iter().map(|fit| Some(fit.as_ref()?.sessions.clone())).collect();
+        self.last_played = fits.iter().map(|fit| fit.as_ref()?.last).collect();
         let first = self.open_parts(Stamp(0), None)?.next();
         self.start = first.transpose()?.map_or(self.start, |update| update.time);
+        self.check_grid()
+    }
+
+    /// `None` unless the listing is played as a stock.
+    pub fn sessions(&self, listing: usize) -> Option<&Sessions> {
+        self.sessions.get(listing)?.as_ref()
+    }
+
+    /// The time from which a candle of [`Recording::recorded_updates`] has generated prices.
+    pub fn first_step(&self, listing: usize, open: Stamp, until: Stamp) -> Stamp {
+        match self.sessions(listing) {
+            Some(sessions) => step_time_in(&sessions.of_candle(open, until), 1),
+            None => step_time(open, until, 1),
+        }
+    }
+
+    /// Whether times of day are read as UTC, because neither their file nor the user has named a zone.
+    pub fn has_local_times(&self) -> bool {
+        self.has_local_times
+    }
+
+    fn check_grid(&mut self) -> Result<()> {
+        let updates = self.recorded_updates()?.flatten();
+        self.grid_caveat =
+            caveats::off_grid(&self.listings, &self.sessions, self.has_local_times, updates);
         Ok(())
     }
 
@@ -160,8 +186,8 @@ impl Recording {
     }
 
     /// Returns warnings about what a bot will see, as whole sentences.
-    pub fn caveats(&self) -> &[String] {
-        &self.caveats
+    pub fn caveats(&self) -> Vec<String> {
+        self.grid_caveat.iter().chain(&self.caveats).cloned().collect()
     }
 
     /// Whether [`Recording::recorded_updates`] depend on the seed, because candles stand beside data with a book.
@@ -219,9 +245,15 @@ impl Recording {
         if let Some(played_from) = played_from
             && self.listings.iter().any(|it| it.candle_ns > 0)
         {
-            updates = Box::new(Expanded::new(updates, &self.listings, self.seed, played_from));
+            updates = Box::new(Expanded::new(
+                updates,
+                &self.listings,
+                self.sessions.clone(),
+                self.seed,
+                played_from,
+            ));
         }
-        if let Some(time) = self.end().filter(|_| !self.calendars.is_empty()) {
+        if let Some(time) = self.end().filter(|_| !self.sessions.is_empty()) {
             // An update without changes keeps the market going until its closing auction has ended.
             updates =
                 Box::new(updates.chain([Ok(MarketUpdate { time, ..MarketUpdate::default() })]));
@@ -242,11 +274,11 @@ impl Recording {
         let lanes = self.parts.iter().map(|it| {
             let listings = it.part.listings();
             let has_trades = listings.iter().any(|listing| listing.detail == Detail::Trades);
-            let calendar_of = |index: &Option<usize>| self.calendars.get((*index)?)?.clone();
-            let calendars = Calendars::from_iter(it.listing_indices.iter().map(calendar_of));
+            let sessions_of = |index: &Option<usize>| self.sessions((*index)?).cloned();
+            let sessions = Vec::from_iter(it.listing_indices.iter().map(sessions_of));
             let updates_from = |from| {
                 let recorded = Arc::clone(&it.part).updates(from)?;
-                anyhow::Ok(InSessions::wrap(recorded, listings, calendars))
+                anyhow::Ok(InSessions::wrap(recorded, listings, sessions))
             };
             // No part can seek to the candle that is open at a time.
             let flow: UpdateIterator = match played_from.filter(|_| has_trades) {
@@ -325,9 +357,12 @@ impl Recording {
             shape: options.shape,
             has_mixed_books: false,
             contracts: None,
-            calendars: Vec::new(),
+            sessions: Vec::new(),
+            last_played: Vec::new(),
+            has_local_times: findings.has_local_times,
             warnings: Vec::new(),
             caveats: Vec::new(),
+            grid_caveat: None,
         };
         for (name, part) in parts {
             findings
@@ -362,8 +397,8 @@ impl Recording {
             )
         })?;
         recording.find_ticks()?;
-        recording.caveats =
-            caveats::of(&recording.listings, recording.recorded_updates()?.flatten());
+        recording.check_grid()?;
+        recording.caveats = caveats::of(&recording.listings);
         recording.caveats.extend_from_slice(&findings.caveats);
         let contracts = options.is_futures.then(|| Arc::new(contracts));
         Ok(Recording { start: first?.time, contracts, ..recording })

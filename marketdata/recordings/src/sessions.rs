@@ -1,4 +1,5 @@
-//! Fits the candles of a stock into its trading hours. A daily candle then plays from the open to the close.
+//! Decides which part of a stock's recording trades, and when. Only the data of continuous trading is played, and a
+//! candle of any length lies inside the sessions that it covers. Everything else reads the result.
 
 use std::collections::BTreeMap;
 use std::iter::Fuse;
@@ -6,61 +7,168 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use anyhow::{Error, Result};
-use feed::update::{Change, Listing, MarketUpdate};
+use feed::update::{Change, Detail, Listing, MarketUpdate};
 use protocol::calendar::TradingCalendar;
-use protocol::{DAY_NS, HOUR_NS, InstrumentStatus, MILLISECOND_NS, MINUTE_NS, Stamp};
+use protocol::{DAY_NS, HOUR_NS, InstrumentStatus, MILLISECOND_NS, MINUTE_NS, Quantity, Stamp};
 
 use crate::part::UpdateIterator;
 
-/// A local day has 23 to 25 hours.
-const DAILY_NS: Range<u64> = 22 * HOUR_NS..26 * HOUR_NS;
+/// A candle of this length stands for whole dates. A local day has 23 to 25 hours.
+pub const DAILY_NS_MIN: u64 = 22 * HOUR_NS;
+/// No time zone is further ahead of UTC.
+const OFFSET_NS_MAX: u64 = 14 * HOUR_NS;
 /// The most updates that wait to be sorted.
 const WAITING_MAX: usize = 1_000_000;
 
-/// For each listing, the calendar of a stock.
-pub type Calendars = Vec<Option<Arc<TradingCalendar>>>;
+/// The sessions of one listing.
+#[derive(Debug, Clone)]
+pub struct Sessions {
+    pub calendar: Arc<TradingCalendar>,
+    /// Its daily and longer candles begin at midnight of another zone than the calendar's.
+    pub has_foreign_dates: bool,
+    /// The session that was looked up last, and the time from which it is the next one.
+    known: Range<Stamp>,
+    known_from: Stamp,
+}
 
-/// The time from the first to the last continuous trading in a candle. `None` if it has none.
-pub(crate) fn trading_time(
-    calendar: &TradingCalendar,
-    mut open: Stamp,
-    mut close: Stamp,
-) -> Option<Range<Stamp>> {
-    let length_ns = close.0.saturating_sub(open.0);
-    if DAILY_NS.contains(&length_ns) {
+impl Sessions {
+    pub(crate) fn new(calendar: Arc<TradingCalendar>, has_foreign_dates: bool) -> Sessions {
+        Sessions { calendar, has_foreign_dates, known: Stamp(0)..Stamp(0), known_from: Stamp(0) }
+    }
+
+    /// The first and the last time at which the data of this time is played. `None` if it is left out.
+    pub(crate) fn place(&mut self, mut open: Stamp, mut until: Stamp) -> Option<(Stamp, Stamp)> {
+        if is_daily_or_longer(open, until) {
+            let date = u64::from(self.date(open, until));
+            let days = (until.0 - open.0 + DAY_NS / 2) / DAY_NS;
+            open = self.midnight(date);
+            until = Stamp(self.midnight(date + days).0 - MILLISECOND_NS);
+        }
+        if !(self.known_from..self.known.end).contains(&open) {
+            self.known = self.calendar.sessions(open, Stamp::NEVER).next()?;
+            self.known_from = open;
+        }
+        let first = open.max(self.known.start);
+        if until < first {
+            return None;
+        }
+        if until < self.known.end {
+            return Some((first, until));
+        }
+        let last = self.of_candle(first, until).pop()?;
+        Some((first, Stamp(last.end.0 - MILLISECOND_NS).max(first)))
+    }
+
+    /// The date on which the data of this time begins.
+    pub(crate) fn date(&self, open: Stamp, until: Stamp) -> u32 {
         // A file that has only dates is read as UTC.
-        let is_date = open.0.is_multiple_of(DAY_NS);
-        let date = if is_date { open.0 / DAY_NS } else { calendar.local_date(open).into() };
-        let offset_ns = i64::from(calendar.offset_minutes_at(open)) * MINUTE_NS.cast_signed();
-        open = Stamp((date * DAY_NS).saturating_add_signed(-offset_ns));
-        close = Stamp(open.0 + DAY_NS);
+        let is_foreign = self.has_foreign_dates || open.0.is_multiple_of(DAY_NS);
+        if is_foreign && is_daily_or_longer(open, until) {
+            return ((open.0 + OFFSET_NS_MAX) / DAY_NS) as u32;
+        }
+        self.calendar.local_date(open)
     }
-    let mut sessions = calendar.sessions(open, close.max(Stamp(open.0 + 1)));
-    let first = sessions.next()?;
-    Some(first.start..sessions.last().map_or(first.end, |last| last.end))
+
+    fn midnight(&self, date: u64) -> Stamp {
+        let in_utc = Stamp(date * DAY_NS);
+        let offset_ns =
+            i64::from(self.calendar.offset_minutes_at(in_utc)) * MINUTE_NS.cast_signed();
+        Stamp(in_utc.0.saturating_add_signed(-offset_ns))
+    }
+
+    /// The end of the closing auction after the data that is played at `last`, if the files cover that whole session.
+    pub(crate) fn close_after(&self, last: Stamp, files_end: Stamp) -> Option<Stamp> {
+        let session_end = self.calendar.sessions(last, Stamp::NEVER).next()?.end;
+        // The last trade of a session comes a little before its end.
+        let is_covered = files_end.max(last).0 + MINUTE_NS >= session_end.0;
+        let is_auction = |status| status == InstrumentStatus::ClosingAuction;
+        if !is_covered || !self.calendar.status_at(session_end).is_some_and(is_auction) {
+            return None;
+        }
+        Some(self.calendar.next_change(session_end, |status| !is_auction(status))?.at)
+    }
+
+    /// The parts of a candle's time that have continuous trading.
+    pub(crate) fn of_candle(&self, open: Stamp, until: Stamp) -> Vec<Range<Stamp>> {
+        self.calendar.sessions(open, Stamp(until.0 + MILLISECOND_NS)).collect()
+    }
+
+    /// The length of continuous trading within this time.
+    pub fn trading_ns(&self, from: Stamp, until: Stamp) -> u64 {
+        length_ns(self.calendar.sessions(from, until))
+    }
 }
 
-/// Returns the end of the auction that follows data which ends at `end`, or else the end of that data.
-pub(crate) fn end_with_auction(calendar: &TradingCalendar, listing: &Listing, end: Stamp) -> Stamp {
-    let mut last = Stamp(end.0 + MILLISECOND_NS);
-    if DAILY_NS.contains(&listing.candle_ns) {
-        let open = Stamp((last.0 / MINUTE_NS * MINUTE_NS).saturating_sub(DAY_NS));
-        last = trading_time(calendar, open, end).map_or(last, |time| time.end);
-    }
-    let is_auction = |status| status == InstrumentStatus::ClosingAuction;
-    let close = match calendar.status_at(last) {
-        Some(InstrumentStatus::Trading) | None => return end,
-        Some(status) if is_auction(status) => calendar.next_change(last, |next| !is_auction(next)),
-        Some(_) if DAILY_NS.contains(&listing.candle_ns) => return end.max(last),
-        Some(_) => None,
-    };
-    close.map_or(end, |close| close.at.max(end))
+pub(crate) fn is_daily_or_longer(open: Stamp, until: Stamp) -> bool {
+    until.0.saturating_sub(open.0) >= DAILY_NS_MIN
 }
 
-/// The updates of a part, sorted again after its candles have moved.
+/// The last time that an update covers.
+pub(crate) fn last_time(update: &MarketUpdate) -> Stamp {
+    match update.changes.last() {
+        Some(Change::Candle(candle)) => candle.until.max(update.time),
+        _ => update.time,
+    }
+}
+
+pub(crate) fn length_ns(sessions: impl Iterator<Item = Range<Stamp>>) -> u64 {
+    sessions.map(|session| session.end.0 - session.start.0).sum()
+}
+
+/// The time at which this much continuous trading has passed. The end of a session counts as its last millisecond.
+pub(crate) fn time_after(sessions: &[Range<Stamp>], mut trading_ns: u64) -> Stamp {
+    let mut time = Stamp(0);
+    for session in sessions {
+        let length_ns = session.end.0 - session.start.0;
+        time = Stamp(session.start.0 + trading_ns.min(length_ns.saturating_sub(MILLISECOND_NS)));
+        if trading_ns <= length_ns {
+            break;
+        }
+        trading_ns -= length_ns;
+    }
+    time
+}
+
+/// Adds a trade at the start of each further session of a candle, because only a trade ends an opening auction. It has
+/// the last price and no quantity. Each session gets an equal part of the volume that resting orders can fill.
+pub(crate) fn with_openings(
+    sessions: &[Range<Stamp>],
+    path: Vec<MarketUpdate>,
+) -> Vec<MarketUpdate> {
+    let mut openings = sessions.iter().skip(1).map(|session| session.start).peekable();
+    let mut all = Vec::new();
+    let mut last_trade: Option<Change> = None;
+    let mut volume = None;
+    for mut update in path {
+        while let Some(time) = openings.next_if(|opening| *opening <= update.time) {
+            let changes = last_trade.iter().chain(&volume).cloned().collect();
+            all.push(MarketUpdate { listing: update.listing, time, update_id: 0, changes });
+        }
+        for change in &mut update.changes {
+            match change {
+                Change::Trade { taker, price, .. } => {
+                    last_trade = Some(Change::Trade {
+                        taker: *taker,
+                        price: *price,
+                        quantity: Quantity::ZERO,
+                    });
+                }
+                Change::Volume { quantity } => {
+                    quantity.0 /= sessions.len() as u64;
+                    volume = Some(Change::Volume { quantity: *quantity });
+                }
+                _ => {}
+            }
+        }
+        all.push(update);
+    }
+    all
+}
+
+/// The updates of a part that lie in sessions, sorted again after its candles have moved.
 pub(crate) struct InSessions {
     recorded: Fuse<UpdateIterator>,
-    calendars: Calendars,
+    sessions: Vec<Option<Sessions>>,
     /// A candle moves to an earlier time by less than this.
     earlier_max_ns: u64,
     /// By their times, and then in the recorded order.
@@ -75,17 +183,20 @@ impl InSessions {
     pub(crate) fn wrap(
         recorded: UpdateIterator,
         listings: &[Listing],
-        calendars: Calendars,
+        mut sessions: Vec<Option<Sessions>>,
     ) -> UpdateIterator {
-        let stocks = listings.iter().zip(&calendars).filter(|(_, calendar)| calendar.is_some());
-        let longest_ns = stocks.map(|(listing, _)| listing.candle_ns).max().unwrap_or(0);
-        if longest_ns == 0 {
-            return recorded;
+        for (listing, sessions) in listings.iter().zip(&mut sessions) {
+            // Each update of a book builds on the one before it, so none can be left out.
+            sessions.take_if(|_| listing.detail != Detail::Trades);
         }
+        let stocks = listings.iter().zip(&sessions).filter(|(_, sessions)| sessions.is_some());
+        let Some(longest_ns) = stocks.map(|(listing, _)| listing.candle_ns).max() else {
+            return recorded;
+        };
         Box::new(InSessions {
             recorded: recorded.fuse(),
-            calendars,
-            earlier_max_ns: if longest_ns >= DAILY_NS.start { DAY_NS } else { 0 },
+            sessions,
+            earlier_max_ns: if longest_ns >= DAILY_NS_MIN { DAY_NS } else { 0 },
             waiting: BTreeMap::new(),
             read: 0,
             read_until: Stamp(0),
@@ -96,15 +207,13 @@ impl InSessions {
     fn add(&mut self, mut update: MarketUpdate) {
         self.read += 1;
         self.read_until = update.time;
-        if let Some(calendar) = &self.calendars[update.listing]
-            && let Some(Change::Candle(candle)) = update.changes.last_mut()
-            && let Some(time) = trading_time(calendar, update.time, candle.until)
-        {
-            update.time = time.start;
-            candle.until = time.end;
-            // The last trade must come before the close.
-            if !calendar.is_trading_at(time.end) {
-                candle.until = Stamp(time.end.0 - MILLISECOND_NS).max(time.start);
+        if let Some(sessions) = &mut self.sessions[update.listing] {
+            let Some((first, last)) = sessions.place(update.time, last_time(&update)) else {
+                return;
+            };
+            update.time = first;
+            if let Some(Change::Candle(candle)) = update.changes.last_mut() {
+                candle.until = last;
             }
         }
         self.waiting.insert((update.time, self.read), update);

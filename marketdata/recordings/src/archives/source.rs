@@ -233,6 +233,7 @@ impl Source {
 
     /// Says how the file is read, and what is guessed.
     fn describe(&self, options: &Options, scan: &mut Scan, findings: &mut Findings) {
+        findings.has_local_times |= self.format.is_utc_assumed();
         let lacks_sides = self.surveys.iter().any(|survey| survey.lacks_sides);
         for (applies, note) in
             [(self.format.is_utc_assumed(), UTC_ASSUMED), (lacks_sides, SIDES_GUESSED)]

@@ -10,10 +10,13 @@ use protocol::{Price, SECOND_NS, Stamp};
 
 use super::CandlePaths;
 use crate::part::UpdateIterator;
+use crate::sessions::{Sessions, with_openings};
 
 pub(crate) struct Expanded {
     recorded: Peekable<Fuse<UpdateIterator>>,
     listings: Vec<Listing>,
+    /// Empty unless a listing is a stock.
+    sessions: Vec<Option<Sessions>>,
     states: Vec<ListingState>,
     paths: CandlePaths,
     /// The paths from this time on do not depend on the candles before it.
@@ -40,12 +43,14 @@ impl Expanded {
     pub(crate) fn new(
         recorded: UpdateIterator,
         listings: &[Listing],
+        sessions: Vec<Option<Sessions>>,
         seed: u64,
         played_from: Stamp,
     ) -> Expanded {
         Expanded {
             recorded: recorded.fuse().peekable(),
             listings: listings.to_vec(),
+            sessions,
             states: listings.iter().map(|_| ListingState::default()).collect(),
             paths: CandlePaths::new(seed),
             played_from,
@@ -90,6 +95,14 @@ impl Expanded {
     }
 
     fn queue(&mut self, listing: usize, candle: &Candle, mut updates: Vec<MarketUpdate>) {
+        let stock = self.sessions.get(listing).and_then(Option::as_ref);
+        let sessions = stock.map_or(Vec::new(), |stock| stock.of_candle(self.time, candle.until));
+        if sessions.len() > 1 {
+            for (update, step) in updates.iter_mut().zip(0..) {
+                update.time = super::step_time_in(&sessions, step);
+            }
+            updates = with_openings(&sessions, updates);
+        }
         let (state, close) = (&mut self.states[listing], candle.prices[3]);
         // A candle without trades needs no updates but the last, which keeps the market open until it closes.
         let is_flat = state.close.replace(close).is_some_and(|it| candle.prices == [it; 4]);

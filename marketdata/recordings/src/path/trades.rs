@@ -1,11 +1,13 @@
 //! Converts the price path of a candle to market updates: one for the open, and one for each step.
 
 use std::cmp::Ordering;
+use std::ops::Range;
 
 use feed::update::{Change, MarketUpdate};
 use protocol::{MILLISECOND_NS, Price, Quantity, Side, Stamp};
 
 use super::walk::{MOVES, POINTS, STEPS};
+use crate::sessions::{length_ns, time_after};
 
 /// The most trades of one candle, unless some exceed the largest quantity: its open, and in each step a new high, a new low and the last price.
 pub(crate) const TRADES_MAX: usize = 1 + 3 * STEPS;
@@ -76,9 +78,15 @@ fn turning_points(step: &[Price]) -> u64 {
 
 /// The time of a step inside a candle. Steps end at whole milliseconds, so that no clock rounds a trade
 /// into the next candle.
-pub fn step_time(open: Stamp, close: Stamp, step: u64) -> Stamp {
+pub(crate) fn step_time(open: Stamp, close: Stamp, step: u64) -> Stamp {
     let last = close.0.saturating_sub(open.0) / MILLISECOND_NS;
     Stamp(open.0 + last.min((last + 1) * step / STEPS as u64) * MILLISECOND_NS)
+}
+
+/// The same for a candle that trades only in these sessions.
+pub(crate) fn step_time_in(sessions: &[Range<Stamp>], step: u64) -> Stamp {
+    let close = Stamp(length_ns(sessions.iter().cloned()).saturating_sub(MILLISECOND_NS));
+    time_after(sessions, step_time(Stamp(0), close, step).0)
 }
 
 /// There is a trade at the open, at the end of each step, and where a step sets a new high or low. None of
