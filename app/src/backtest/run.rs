@@ -17,6 +17,7 @@ use cli_support::text::command_line;
 use feed::update::{Detail, Listing};
 use markets::demo_account::ACCOUNT;
 use mirror::MirrorStatus;
+use pnl::Summary;
 use protocol::{Amount, InstrumentDefinition, MILLISECOND_NS, Stamp};
 
 use super::bot::Bot;
@@ -141,6 +142,7 @@ impl Run<'_> {
         let (mut warnings, too_slow) = watch.finish();
         let Finished { whole, liquidations, has_gaps } = results.finish(exchange, &mut warnings)?;
         let damage = clock.next.is_none().then(|| damage(&exchange.player)).transpose()?.flatten();
+        let wrong_sum = whole.parts.iter().find_map(Summary::wrong_sum).map(Problem::WrongSum);
         let mut outcome = Outcome {
             command: command_line(&options.command),
             recordings: options.markets.market.iter().map(|it| it.display().to_string()).collect(),
@@ -154,7 +156,7 @@ impl Run<'_> {
             },
             end: clock.to.filter(|_| clock.next.is_some() || damage.is_some()),
             shift_ms: clock.shift_ms,
-            problems: problem.into_iter().chain(damage).chain(too_slow).collect(),
+            problems: problem.into_iter().chain(wrong_sum).chain(damage).chain(too_slow).collect(),
             leading_warnings: Vec::new(),
             warnings,
             settings,

@@ -58,6 +58,10 @@ pub enum Problem {
     Uncontrolled(String),
     #[error("The recording is damaged, and ends early: {0}")]
     Damaged(String),
+    #[error(
+        "The figures do not add up, so do not use them. {0} This is a bug in outcry: please report it."
+    )]
+    WrongSum(String),
     /// The most by which the exchange was behind its schedule, in market time.
     #[error(
         "This machine did not keep up: the market was up to {} behind the bot's clock. Choose a lower --speed.",
@@ -81,6 +85,7 @@ impl Problem {
             }
             Problem::Uncontrolled(_) => "bot-uncontrolled",
             Problem::Damaged(_) => "damaged",
+            Problem::WrongSum(_) => "wrong-sum",
             Problem::TooSlow(_) => "too-slow",
         }
     }

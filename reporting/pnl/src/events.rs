@@ -42,6 +42,8 @@ pub struct EventTracker {
     /// The account that owns the orders of each mirror.
     mirrors: BTreeMap<InstrumentId, AccountId>,
     quoted: BTreeMap<InstrumentId, QuotedBook>,
+    /// The symbols that have sessions.
+    stocks: BTreeSet<InstrumentId>,
     /// The quoted books and the balances that the current command has changed.
     changed_books: BTreeSet<InstrumentId>,
     changed_balances: BTreeMap<AssetId, Amount>,
@@ -65,6 +67,7 @@ impl EventTracker {
             rejected: BTreeMap::new(),
             mirrors: BTreeMap::new(),
             quoted: BTreeMap::new(),
+            stocks: BTreeSet::new(),
             changed_books: BTreeSet::new(),
             changed_balances: BTreeMap::new(),
             triggers: BTreeMap::new(),
@@ -105,6 +108,13 @@ impl EventTracker {
             Event::PriceModelSet(set) => {
                 self.sources.set_generated(set.instrument, !set.model.is_none());
                 self.source_set(set.instrument);
+            }
+            Event::TradingCalendarSet(set) if set.calendar.has_sessions() => {
+                self.stocks.insert(set.instrument);
+            }
+            // Before such a stock opens, its book has only local orders, which say nothing about its price.
+            Event::SyntheticBookSet(set) if self.stocks.contains(&set.instrument) => {
+                self.quoted.remove(&set.instrument);
             }
             Event::BookChanged(it) => self.change_book(it),
             Event::Trade(it) if !self.mirrors.contains_key(&it.instrument) => {
@@ -283,6 +293,10 @@ impl EventTracker {
         }
         if self.account != Some(filled.account) {
             return;
+        }
+        // An auction has no taker, and may come before the source's first trade.
+        if self.tracker.last_price(instrument).is_none() && self.stocks.contains(&instrument) {
+            self.set_price(instrument, price);
         }
         self.tracker.fill(&Fill {
             time,

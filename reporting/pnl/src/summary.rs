@@ -44,6 +44,8 @@ pub struct Summary {
     pub start_value: Amount,
     pub end_value: Amount,
     pub transfers: Amount,
+    /// What was paid in, at the first prices. `None` if that cannot be told.
+    pub funds_value: Option<Amount>,
     pub realized: Amount,
     pub unrealized: Amount,
     pub fees: Amount,
@@ -148,6 +150,7 @@ impl Tracker {
             start_value: Amount(self.start_value),
             end_value: Amount(value),
             transfers: Amount(self.transfers),
+            funds_value: self.funds_value.map(Amount),
             realized: Amount(all.realized + self.realized_by_withdrawals),
             unrealized: Amount(unrealized),
             fees: Amount(all.fees),
@@ -252,6 +255,29 @@ impl Summary {
         for traded in &mut self.symbols {
             traded.source = sources.get(&traded.symbol).cloned();
         }
+    }
+
+    /// Compares the figures that are calculated in two ways. Returns a sentence about the first pair that differs.
+    pub fn wrong_sum(&self) -> Option<String> {
+        let paid_in = self.start_value + self.transfers;
+        if let Some(funds) = self.funds_value.filter(|funds| *funds != paid_in) {
+            return Some(format!(
+                "The start value and the transfers are {paid_in} {}, but the funds were worth {funds}.",
+                self.quote
+            ));
+        }
+        let futures = self.futures.unwrap_or_default();
+        let profit = self.realized + self.unrealized - self.fees + futures.funding
+            - futures.liquidation_fees
+            + futures.insurance_cover;
+        (paid_in + profit != self.end_value).then(|| {
+            format!(
+                "The start value, the transfers and the parts of the profit give {} {}, but the end value is {}.",
+                paid_in + profit,
+                self.quote,
+                self.end_value
+            )
+        })
     }
 
     pub fn trading_profit(&self) -> Amount {

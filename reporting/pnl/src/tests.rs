@@ -63,6 +63,7 @@ fn run(quote: &str, script: &str) -> Tracker {
 fn check(quote: &str, script: &str, expected: &Value) {
     let summary = run(quote, script).summary("a", Vec::new()).unwrap();
     assert_eq!(summary.realized + summary.unrealized - summary.fees, summary.profit);
+    assert_eq!(summary.wrong_sum(), None);
     let json = summary.to_json();
     for (name, expected) in expected.as_object().unwrap() {
         let found = json.pointer(&format!("/{name}")).unwrap();
@@ -82,6 +83,32 @@ fn a_round_trip_has_its_profit_fees_drawdown_and_slippage() {
         "symbols/0/position": "0.98", "symbols/0/entryPrice": "100",
     });
     check("USDT", script, &expected);
+}
+
+#[test]
+fn a_purchase_that_counts_as_funds_and_a_wrong_part_of_the_profit_are_found() {
+    let mut tracker = run("USDT", "deposit 1000 USDT");
+    let price = Price::parse("50").unwrap();
+    tracker.fill(&Fill {
+        time: Stamp(0),
+        instrument: symbol("BTC"),
+        order: OrderId(1),
+        side: Side::Buy,
+        is_maker: true,
+        price,
+        quantity: Quantity::parse("2").unwrap(),
+        commission: Amount::ZERO,
+        commission_asset: asset("USDT"),
+        expected: None,
+        wait: None,
+    });
+    tracker.set_price(symbol("BTC"), price);
+    let summary = tracker.summary("a", Vec::new()).unwrap();
+    assert!(summary.wrong_sum().unwrap().contains("the funds were worth 1000"));
+
+    let mut summary = run("USDT", "deposit 1000 USDT").summary("a", Vec::new()).unwrap();
+    summary.fees = Amount(1);
+    assert!(summary.wrong_sum().unwrap().contains("the end value is 1000"));
 }
 
 #[test]

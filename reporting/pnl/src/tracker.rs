@@ -65,6 +65,9 @@ pub struct Tracker {
     pub(crate) wins: u64,
     pub(crate) start_value: i128,
     pub(crate) transfers: i128,
+    /// What `start_value + transfers` should be: the value of all that was paid in, at its first price if it had none
+    /// yet. `None` after a fill that was paid in an asset without a value.
+    pub(crate) funds_value: Option<i128>,
     /// The gains of what was withdrawn.
     pub(crate) realized_by_withdrawals: i128,
     pub(crate) growth: Growth,
@@ -95,6 +98,7 @@ impl Tracker {
             wins: 0,
             start_value: 0,
             transfers: 0,
+            funds_value: Some(0),
             realized_by_withdrawals: 0,
             growth: Growth::NONE,
             sizes: SizeTracker::default(),
@@ -230,6 +234,8 @@ impl Tracker {
         for asset in valued {
             let Some(holding) = self.holdings.get_mut(&asset) else { continue };
             let value = self.prices.value(asset, holding.quantity());
+            let of_funds = self.prices.value(asset, holding.untraded);
+            self.funds_value = self.funds_value.map(|sum| sum + of_funds);
             let of_bought = self.prices.value(asset, holding.bought.quantity);
             holding.bought.cost += of_bought;
             holding.deposited.cost += value - of_bought;
@@ -319,6 +325,7 @@ impl Tracker {
 
     /// Records that the account has gained this value without a profit.
     fn pay_in(&mut self, value: i128) {
+        self.funds_value = self.funds_value.map(|sum| sum + value);
         *(if self.has_started { &mut self.transfers } else { &mut self.start_value }) += value;
         self.restart_growth();
         self.record_value();
@@ -337,6 +344,11 @@ impl Tracker {
             return self.fill_contract(fill);
         }
         let legs = [(base, fill.quantity.0.into()), (quote, notional(fill.price, fill.quantity).0)];
+        let has_value = |asset| self.prices.has_value(asset);
+        if !has_value(quote) || (fill.commission_asset != base && !has_value(fill.commission_asset))
+        {
+            self.funds_value = None;
+        }
         // In a report in the base asset, the quantity is the exact value.
         let is_inverse = self.prices.is_quote(base);
         let value = if is_inverse { legs[0].1 } else { self.prices.value(quote, legs[1].1) };

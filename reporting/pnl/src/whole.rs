@@ -268,6 +268,7 @@ impl WholeTracker {
             start_value: Amount(self.start_value),
             end_value: Amount(self.value),
             transfers: Amount(self.transfers),
+            funds_value: None,
             profit: self.profit(),
             total_return: growth.map(|growth| growth.total_return()),
             drawdown_max: growth.map(|growth| growth.drawdown_max),

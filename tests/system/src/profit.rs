@@ -105,6 +105,7 @@ fn check(seed: u64, log: RandomLog) -> [u64; 3] {
             let (profit, at) =
                 (it.realized + it.unrealized - it.fees, format!("seed {seed}, {name}, {sequence}"));
             assert_eq!(it.end_value.0, valuation.total(account), "{at}");
+            assert_eq!(it.wrong_sum(), None, "{at}");
             assert_eq!(
                 (profit, profit),
                 (it.profit, it.end_value - it.start_value - it.transfers),
