@@ -194,11 +194,16 @@ fn write_day(
 ) -> Result<()> {
     let (mut page, mut summary) = (read::day(report, day)?, None);
     if let Some(account) = account {
-        ensure!(
-            page.keep_account(account),
-            "account {account} has no orders on that day: leave --account out to see who has"
-        );
-        let quote = quote.or(default_quote(&page.pairs())).unwrap_or_default().to_uppercase();
+        let held;
+        let pairs = if page.keep_account(account) {
+            page.pairs()
+        } else {
+            held = read::held_pairs(report, account)?.with_context(|| {
+                format!("there is no account {account}: leave --account out to see who has orders")
+            })?;
+            held.iter().map(|(base, quote)| (base.as_str(), quote.as_str())).collect()
+        };
+        let quote = quote.or(default_quote(&pairs)).unwrap_or_default().to_uppercase();
         summary = match read::performance(report, day, account, &quote) {
             Err(error @ read::Error::Performance(_)) => {
                 warn!("{error}");

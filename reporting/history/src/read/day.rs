@@ -34,6 +34,8 @@ pub struct DailyReport {
     accounts: Vec<Activity>,
     /// Reasons, the most frequent first.
     rejections: Vec<(String, u64)>,
+    /// The other accounts are left out.
+    is_of_account: bool,
 }
 
 /// The day's totals of an instrument.
@@ -137,6 +139,38 @@ fn trading_days(
     Ok(days)
 }
 
+/// The base and quote assets of the symbols whose base asset an account has or has had. `None` if there is no such account.
+pub(crate) fn held_pairs(
+    database: &mut dyn Database,
+    account: &str,
+) -> Result<Option<Vec<(String, String)>>, Error> {
+    let of_account = format!("account = {}", quoted(account));
+    let mut exists = false;
+    database.read(&ACCOUNTS, &of_account, &mut |_| {
+        exists = true;
+        Some(())
+    })?;
+    let assets = format!("(SELECT asset FROM {} WHERE {of_account})", BALANCES.name);
+    let mut pairs = Vec::new();
+    for column in ["base_asset", "quote_asset"] {
+        // An account that has only cash or a futures wallet counts in that.
+        if pairs.is_empty() {
+            database.read(
+                &INSTRUMENTS,
+                &format!("{column} IN {assets} ORDER BY symbol"),
+                &mut |row| {
+                    pairs.push((
+                        row.text("base_asset")?.to_owned(),
+                        row.text("quote_asset")?.to_owned(),
+                    ));
+                    Some(())
+                },
+            )?;
+        }
+    }
+    Ok(exists.then_some(pairs))
+}
+
 /// Returns the last day on which anything happened, counted from 1970.
 pub(crate) fn newest(database: &mut dyn Database) -> Result<Option<u64>, Error> {
     let with_orders = newest_in(database, &DAILY)?;
@@ -234,6 +268,7 @@ impl DailyReport {
         self.accounts.retain(|it| it.account == account);
         self.instruments.retain(|symbol, _| self.accounts.iter().any(|it| it.symbol == *symbol));
         self.rejections.clear();
+        self.is_of_account = true;
         !self.accounts.is_empty()
     }
 
@@ -280,7 +315,9 @@ impl DailyReport {
         };
         writeln!(out, "{}{kind}, as far as command {}", self.day, grouped(self.sequence))?;
         if self.accounts.is_empty() && self.rejections.is_empty() {
-            return writeln!(out, "\nNothing happened.");
+            let text =
+                if self.is_of_account { "The account had no orders." } else { "Nothing happened." };
+            return writeln!(out, "\n{text}");
         }
         let active = BTreeSet::from_iter(self.accounts.iter().map(|activity| &activity.symbol));
         for (symbol, traded) in

@@ -66,6 +66,11 @@ pub fn day(report: &Target, day: u64) -> Result<day::DailyReport, Error> {
     day::read(open(report)?.as_mut(), day)
 }
 
+/// The base and quote assets of the symbols in which an account holds something. `None` if there is no such account.
+pub fn held_pairs(report: &Target, account: &str) -> Result<Option<Vec<(String, String)>>, Error> {
+    day::held_pairs(open(report)?.as_mut(), account)
+}
+
 /// An account's profit and loss on a day, in the asset `quote`.
 pub fn performance(
     report: &Target,
