@@ -21,6 +21,8 @@ export type RecordingOptions = {
     fundingRate?: Amount;
     volatility?: Amount;
     trend?: Amount;
+    hours?: string;
+    adjust?: boolean;
 };
 /** @typedef {import('./amounts.js').Amount} Amount */
 /**
@@ -41,6 +43,8 @@ export type RecordingOptions = {
  * @property {Amount} [fundingRate]
  * @property {Amount} [volatility]
  * @property {Amount} [trend]
+ * @property {string} [hours]
+ * @property {boolean} [adjust]
  */
 /** @type {(keyof RecordingOptions)[]} */
 export declare const FLAGS: (keyof RecordingOptions)[];

@@ -26,6 +26,8 @@ import { durationMs, timeMs } from './clock.js';
  * @property {Amount} [fundingRate]
  * @property {Amount} [volatility]
  * @property {Amount} [trend]
+ * @property {string} [hours]
+ * @property {boolean} [adjust]
  */
 
 /** @type {(keyof RecordingOptions)[]} */
@@ -43,6 +45,8 @@ export const FLAGS = [
   'fundingRate',
   'volatility',
   'trend',
+  'hours',
+  'adjust',
 ];
 
 /** @param {RecordingOptions} options */
@@ -57,6 +61,7 @@ export function recordingArguments(options) {
   const paths = options.market === 'generated' ? ['generated'] : files();
   if (paths.length === 0) throw new TypeError('`market` is empty: pass the path of a recording');
   const flags = given.flatMap((name) => {
+    if (name === 'adjust') return options.adjust ? ['--adjust'] : [];
     const flag = name === 'fundingRate' ? 'funding-rate' : name;
     return [options[name]].flat().map((it) => `--${flag}=${valueOf(name, it)}`);
   });
@@ -72,5 +77,5 @@ function valueOf(name, value) {
   if (value instanceof Date) return timeMs(value);
   if (name === 'latency' && typeof value === 'number') return `${durationMs(value)}ms`;
   if (name === 'mark') return resolve(value);
-  return name === 'speed' ? value : text(value);
+  return name === 'speed' || name === 'hours' ? value : text(value);
 }

@@ -120,7 +120,10 @@ fn convert_recording(options: &Backtest, to: &Path) -> Result<()> {
         markets.recording_options(options.seed, markets.shape.over(config.local.book_shape));
     let recording = Recording::open(&markets.market, &reading)?;
     recording.warnings().iter().for_each(|warning| notice(warning));
-    if recording.has_paths_in_its_updates() {
+    // The compact format has no dividends or splits, and does not say whether the times had a zone.
+    let loses_warnings =
+        recording.unadjusted_note().is_some() || (options.stocks && recording.has_local_times());
+    if recording.has_paths_in_its_updates() || loses_warnings {
         return Ok(());
     }
     let file = File::create(to).context("cannot write a temporary file: set TMPDIR")?;

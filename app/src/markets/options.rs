@@ -24,6 +24,9 @@ pub struct ReadOptions {
     /// Kind and columns of tables, as in trades,time=ts,price=px,quantity=#3; may be repeated; default: recognized
     #[arg(long, value_name = "KIND,ROLE=COLUMN,…")]
     pub table: Vec<TableStatement>,
+    /// Adjust prices and volumes for the dividends and splits that the files show
+    #[arg(long)]
+    pub adjust: bool,
     /// File or folder whose candles are the mark prices of futures; may be repeated
     #[arg(long, value_name = "PATH", value_parser = path_parser())]
     pub mark: Vec<PathBuf>,
@@ -36,6 +39,7 @@ impl ReadOptions {
             || self.interval.is_some()
             || self.date_order.is_some()
             || !self.table.is_empty()
+            || self.adjust
             || !self.mark.is_empty()
     }
 
@@ -46,6 +50,7 @@ impl ReadOptions {
             interval: self.interval,
             date_order: self.date_order,
             tables: self.table.clone(),
+            adjusts: self.adjust,
             marks: self.mark.clone(),
             ..recordings::Options::default()
         }

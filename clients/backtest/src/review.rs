@@ -8,7 +8,7 @@ use feed::update::{Change, Listing, MarketUpdate};
 use pnl::text::{exact, rounded, signed, time};
 use pnl::{FillRow, LEFTOVER_PARTS, mul_div};
 use protocol::{Amount, InstrumentDefinition, InstrumentId, MILLISECOND_NS, SCALE, Side, Stamp};
-use recordings::{Anomalies, Jump, Recording, Sessions};
+use recordings::{Anomalies, CorporateAction, Jump, Recording, Sessions};
 
 use crate::{Outcome, Revaluation};
 
@@ -44,6 +44,7 @@ struct Symbol<'a> {
     sessions: Option<&'a Sessions>,
     /// The recorded time of its first price in the run.
     first_price: Option<Stamp>,
+    actions: Vec<CorporateAction>,
 }
 
 /// Damage ends the reading where it has ended the run.
@@ -67,6 +68,7 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
             anomalies: Anomalies::default(),
             sessions: played.recording.sessions(listing),
             first_price: None,
+            actions: played.recording.corporate_actions(listing),
         },
     ));
     let shift_ns = outcome.shift_ms * MILLISECOND_NS.cast_signed();
@@ -108,7 +110,54 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
             ));
         }
     }
+    review.warnings.splice(..0, missed_actions(&symbols, outcome));
     review
+}
+
+/// One warning for each quote asset, about the dividends and splits across which the bot has held shares.
+fn missed_actions(symbols: &[Symbol<'_>], outcome: &Outcome) -> Vec<String> {
+    let end = outcome.recorded(outcome.summary.to);
+    let mut by_quote = BTreeMap::<&str, (Amount, Vec<String>)>::new();
+    for symbol in symbols {
+        let start = symbol.start(outcome);
+        for action in
+            symbol.actions.iter().filter(|action| start < action.time && action.time <= end)
+        {
+            let Some(held) = symbol.held_before(action.time, outcome) else { continue };
+            let (sum, names) = by_quote.entry(symbol.definition.quote.as_str()).or_default();
+            *sum += Amount(mul_div(held.0, action.missing.0, SCALE.into()));
+            names.push(format!(
+                "{} of {} at {}",
+                action_name(action),
+                symbol.definition.base,
+                time(action.time)
+            ));
+        }
+    }
+    let warnings = by_quote.into_iter().map(|(quote, (sum, mut names))| {
+        if names.len() > WARNINGS_MAX {
+            let more = names.drain(WARNINGS_MAX..).len();
+            names.push(format!("and {more} more"));
+        }
+        format!(
+            "The profit lacks {} {quote} from dividends and splits while the bot held shares: {}. Add --adjust to include them.",
+            rounded(sum, 2),
+            names.join("; ")
+        )
+    });
+    warnings.collect()
+}
+
+fn action_name(action: &CorporateAction) -> String {
+    let dividend = exact(action.dividend);
+    match action.split.map(|split| exact(split.into())) {
+        _ if action.is_inferred => {
+            format!("a dividend or split worth {} a share", rounded(action.dividend, 2))
+        }
+        None => format!("a dividend of {dividend} a share"),
+        Some(split) if action.dividend.is_zero() => format!("a split of {split} for 1"),
+        Some(split) => format!("a split of {split} for 1 and a dividend of {dividend} a share"),
+    }
 }
 
 /// The data of a stock has ended only if it has missed a session, and the rest of the recording has no more of it.
@@ -135,11 +184,7 @@ fn keep_real_ends(
 impl Symbol<'_> {
     fn add_warnings(&self, outcome: &Outcome, review: &mut Review) {
         let InstrumentDefinition { symbol, base, quote, .. } = self.definition;
-        let mut start = outcome.recorded(outcome.summary.from);
-        if self.sessions.is_some() {
-            // The run may begin in the night before the first price.
-            start = self.first_price.map_or(Stamp::NEVER, |first| first.max(start));
-        }
+        let start = self.start(outcome);
         for &Jump { time: at, from, to } in
             self.anomalies.jumps.iter().filter(|jump| jump.time > start)
         {
@@ -155,6 +200,10 @@ impl Symbol<'_> {
                     .push(format!("{jump} Indicators and buy-and-hold are wrong across it."));
                 continue;
             };
+            // A split that the file names has a warning of its own. But a gain that is not real must not win a comparison.
+            if to < from && self.actions.iter().any(|action| action.time == at) {
+                continue;
+            }
             let effect =
                 Amount(mul_div(held.0, i128::from(to.0) - i128::from(from.0), SCALE.into()));
             review.leading_warnings.push(format!(
@@ -188,6 +237,16 @@ impl Symbol<'_> {
                 if self.sessions.is_some() { "stock" } else { "coin" }
             ));
         }
+    }
+
+    /// The recorded time after which a change of the price changes the result.
+    fn start(&self, outcome: &Outcome) -> Stamp {
+        let start = outcome.recorded(outcome.summary.from);
+        if self.sessions.is_none() {
+            return start;
+        }
+        // The run may begin in the night before the first price.
+        self.first_price.map_or(Stamp::NEVER, |first| first.max(start))
     }
 
     /// The position before a recorded time, unless it is only what a sale has left over.

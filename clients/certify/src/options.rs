@@ -78,6 +78,9 @@ pub struct Certify {
     /// Play this recording, or `generated` prices, in place of a standing price; may be repeated
     #[arg(long, value_name = "RECORDING", value_parser = path_parser(), help_heading = "Exchange")]
     pub market: Vec<PathBuf>,
+    /// Adjust the recording for the dividends and splits that it shows
+    #[arg(long, requires = "market", help_heading = "Exchange")]
+    pub adjust: bool,
     /// Trade stocks in place of crypto pairs
     #[arg(long, conflicts_with = "futures", help_heading = "Exchange")]
     pub stocks: bool,
@@ -180,14 +183,16 @@ impl Certify {
         let restarts = if self.restarts { " --restarts" } else { "" };
         let futures = if self.futures { " --futures" } else { "" };
         let stocks = if self.stocks { " --stocks" } else { "" };
+        let adjust = if self.adjust { " --adjust" } else { "" };
         let strict = if self.strict { " --strict" } else { "" };
         let isolate = self.isolation.isolate.then_some("--isolate");
         let isolate = self.container.host_flags.as_deref().or(isolate);
         let isolate = isolate.map_or(String::new(), |flags| format!(" {flags}"));
         let flags = [self.isolation.flags(), self.prices.flags(), self.account.flags()].concat();
         let flags = String::from_iter(flags.iter().map(|flag| format!(" {}", shell_word(flag))));
-        let mut line =
-            format!("outcry certify{futures}{stocks}{given}{restarts}{strict}{isolate}{flags}");
+        let mut line = format!(
+            "outcry certify{futures}{stocks}{adjust}{given}{restarts}{strict}{isolate}{flags}"
+        );
         let command = self.container.host_command.clone().unwrap_or_else(|| self.command_line());
         if !command.is_empty() {
             line += &format!(" -- {command}");

@@ -31,7 +31,8 @@ pub fn convert(paths: &[PathBuf], options: &Options, to: &Path, out: &mut dyn Wr
     let recording = Recording::open(paths, options).with_context(failed)?;
     let steps = write_compact(&recording, &draft).with_context(failed)?;
     let bytes = publish(&mut draft, folder, &to).with_context(failed)?;
-    recording.warnings().iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
+    let mut notes = recording.warnings().iter().cloned().chain(recording.unadjusted_note());
+    notes.try_for_each(|line| writeln!(out, "note: {line}"))?;
     let symbols = recording.listings().len();
     Ok(writeln!(out, "{name}: symbols {symbols}, updates {steps}, bytes {bytes}")?)
 }

@@ -50,7 +50,8 @@ pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result
 
 /// `snapshots` has the number of books in the tables, whose listings are the first.
 fn print(recording: &Recording, snapshots: &[u64], out: &mut dyn Write) -> Result<()> {
-    recording.caveats().iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
+    let mut notes = recording.caveats().into_iter().chain(recording.unadjusted_note());
+    notes.try_for_each(|line| writeln!(out, "note: {line}"))?;
     let mut tallies = vec![Tally::default(); recording.listings().len()];
     let mut progress = Progress::new("playing", true);
     let played = recording.recorded_updates()?.zip(1..).try_for_each(|(update, count)| {

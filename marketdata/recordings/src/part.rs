@@ -1,10 +1,12 @@
 //! The common interface of opened recording files.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use anyhow::{Error, Result};
 use feed::update::{Listing, MarketUpdate};
+
+use crate::corporate_actions::Day;
 
 /// Market updates in time order. It is not polled again after its end or an error.
 pub(crate) type UpdateIterator = Box<dyn Iterator<Item = Result<MarketUpdate>> + Send>;
@@ -56,6 +58,8 @@ pub(crate) struct Findings {
     pub(crate) damage: Vec<String>,
     /// Errors of files that are unusable.
     pub(crate) rejections: Vec<Error>,
+    /// What the files say about dividends and splits, by the symbol without separators.
+    pub(crate) days: BTreeMap<String, Vec<Day>>,
     /// Some file has times of day without a zone, and none was given.
     pub(crate) has_local_times: bool,
     /// The number of files of mark prices or funding rates.

@@ -9,15 +9,16 @@ use anyhow::{Context, Result, bail, ensure};
 use cli_support::escaped::Escaped;
 use cli_support::progress::Progress;
 use feed::update::{Detail, Listing, MarketUpdate};
-use protocol::Stamp;
 use protocol::calendar::TradingCalendar;
 use protocol::synthetic::BookShape;
+use protocol::{MILLISECOND_NS, Stamp};
 
 use crate::archives::Archives;
 use crate::captured::CaptureFiles;
 use crate::caveats;
 use crate::compact::CompactFile;
 use crate::contracts::{self, ContractFiles, MarkPaths};
+use crate::corporate_actions::{self, ADJUSTED_TICK, CorporateAction};
 use crate::files::Files;
 use crate::filters;
 use crate::formats::number::divisor;
@@ -28,11 +29,13 @@ use crate::part::{Findings, Part, UpdateIterator};
 use crate::path::{Expanded, step_time, step_time_in, with_depth};
 use crate::session_fit::SessionFit;
 use crate::sessions::{InSessions, Sessions};
-use crate::symbol::{Options, assets, is_same, multiplier_in};
+use crate::symbol::{Options, assets, bare, is_same, multiplier_in};
 use crate::ticks::{TickChanges, TickFinder};
 
 /// The maximum number of symbols that an error message lists.
 const NAMED_MAX: usize = 20;
+const NOTHING_TO_ADJUST: &str =
+    "--adjust changes no price: the files show nothing that their prices lack";
 
 /// A recorded market. Its files must stay as they are while it is in use.
 pub struct Recording {
@@ -49,6 +52,9 @@ pub struct Recording {
     sessions: Vec<Option<Sessions>>,
     last_played: Vec<Option<Stamp>>,
     has_local_times: bool,
+    /// For each listing of files, what its recorded prices lack.
+    actions: Arc<Vec<Vec<CorporateAction>>>,
+    is_adjusted: bool,
     warnings: Vec<String>,
     caveats: Vec<String>,
     /// The sessions decide this one.
@@ -87,6 +93,8 @@ impl Recording {
             sessions: Vec::new(),
             last_played: Vec::new(),
             has_local_times: false,
+            actions: Arc::default(),
+            is_adjusted: false,
             warnings: Vec::new(),
             caveats: caveats::of(&listings),
             grid_caveat: None,
@@ -161,6 +169,34 @@ impl Recording {
             Some(sessions) => step_time_in(&sessions.of_candle(open, until), 1),
             None => step_time(open, until, 1),
         }
+    }
+
+    /// The dividends and splits that the played prices lack, each with the time of the first price after it.
+    pub fn corporate_actions(&self, listing: usize) -> Vec<CorporateAction> {
+        let found = self.actions.get(listing).filter(|_| !self.is_adjusted);
+        let mut actions = found.cloned().unwrap_or_default();
+        if let Some(mut sessions) = self.sessions(listing).cloned() {
+            let length_ns = self.listings[listing].candle_ns.saturating_sub(MILLISECOND_NS);
+            for action in &mut actions {
+                let played = sessions.place(action.time, Stamp(action.time.0 + length_ns));
+                let next_open =
+                    || Some(sessions.calendar.sessions(action.time, Stamp::NEVER).next()?.start);
+                action.time =
+                    played.map(|(first, _)| first).or_else(next_open).unwrap_or(action.time);
+            }
+        }
+        actions
+    }
+
+    /// A note about the symbols that have such actions, if there are any.
+    pub fn unadjusted_note(&self) -> Option<String> {
+        let mut raw =
+            (0..self.listings.len()).filter(|listing| !self.corporate_actions(*listing).is_empty());
+        let first = Escaped(&self.listings[raw.next()?].symbol);
+        let others = if raw.next().is_some() { " and other symbols" } else { "" };
+        Some(format!(
+            "the prices of {first}{others} lack dividends or splits that the files show: --adjust includes them"
+        ))
     }
 
     /// Whether times of day are read as UTC, because neither their file nor the user has named a zone.
@@ -277,7 +313,7 @@ impl Recording {
             let sessions_of = |index: &Option<usize>| self.sessions((*index)?).cloned();
             let sessions = Vec::from_iter(it.listing_indices.iter().map(sessions_of));
             let updates_from = |from| {
-                let recorded = Arc::clone(&it.part).updates(from)?;
+                let recorded = self.adjusted(Arc::clone(&it.part).updates(from)?, it);
                 anyhow::Ok(InSessions::wrap(recorded, listings, sessions))
             };
             // No part can seek to the candle that is open at a time.
@@ -304,6 +340,43 @@ impl Recording {
             })
         });
         lanes.collect()
+    }
+
+    fn adjusted(&self, updates: UpdateIterator, part: &NamedPart) -> UpdateIterator {
+        if !self.is_adjusted {
+            return updates;
+        }
+        let actions = Arc::clone(&self.actions);
+        let with_lot = |index: &Option<usize>| index.map(|index| (index, self.listings[index].lot));
+        let listings = Vec::from_iter(part.listing_indices.iter().map(with_lot));
+        Box::new(updates.map(move |update| {
+            let mut update = update?;
+            if let Some(&Some((index, lot))) = listings.get(update.listing) {
+                corporate_actions::adjust(&mut update, &actions[index], lot);
+            }
+            Ok(update)
+        }))
+    }
+
+    fn find_actions(&mut self, options: &Options, findings: &mut Findings) {
+        let mut all = Vec::new();
+        for listing in &mut self.listings {
+            let days = findings.days.remove(&bare(&listing.symbol));
+            let days = days.filter(|_| listing.detail == Detail::Trades && listing.multiplier == 1);
+            let actions = corporate_actions::find(days.unwrap_or_default());
+            if let Some(first) = actions.first().filter(|_| options.adjusts) {
+                listing.price = first.adjusted(listing.price);
+                listing.tick.0 = divisor(listing.tick.0.into(), ADJUSTED_TICK.0.into()) as u64;
+                listing.ticks.clear();
+            }
+            all.push(actions);
+        }
+        self.is_adjusted = options.adjusts;
+        if options.adjusts && all.iter().all(Vec::is_empty) {
+            findings.notes.push(NOTHING_TO_ADJUST.to_owned());
+            self.warnings.push(NOTHING_TO_ADJUST.to_owned());
+        }
+        self.actions = Arc::new(all);
     }
 
     pub(crate) fn of_good_files(
@@ -360,6 +433,8 @@ impl Recording {
             sessions: Vec::new(),
             last_played: Vec::new(),
             has_local_times: findings.has_local_times,
+            actions: Arc::default(),
+            is_adjusted: false,
             warnings: Vec::new(),
             caveats: Vec::new(),
             grid_caveat: None,
@@ -397,6 +472,7 @@ impl Recording {
             )
         })?;
         recording.find_ticks()?;
+        recording.find_actions(options, findings);
         recording.check_grid()?;
         recording.caveats = caveats::of(&recording.listings);
         recording.caveats.extend_from_slice(&findings.caveats);

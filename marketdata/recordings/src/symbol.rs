@@ -37,6 +37,8 @@ pub struct Options {
     pub date_order: Option<DateOrder>,
     /// The kinds and columns of tables; by default they are recognized.
     pub tables: Vec<TableStatement>,
+    /// Whether prices are adjusted for the dividends and splits that the files show.
+    pub adjusts: bool,
     /// The seed of the price path inside candles.
     pub seed: u64,
     /// The settings of a book that is generated around quotes or depth bands.

@@ -86,6 +86,7 @@ impl Exchange {
         command.args(options.stocks.then_some("--stocks"));
         if !options.market.is_empty() {
             command.args(["--now", "--loop", "--own-clock", "--market"]).args(&options.market);
+            command.args(options.adjust.then_some("--adjust"));
             if options.futures {
                 // No verdict depends on the rate, and a recording without rates is rejected without one.
                 command.args(["--futures", "--funding-rate", "0.01%"]);

@@ -99,6 +99,9 @@ impl Source {
         };
         source.report(notes, options, findings)?;
         source.describe(options, scan, findings);
+        if source.count > 0 {
+            source.format.read_days(&source.input, options, &mut findings.days)?;
+        }
         Ok(source)
     }
 

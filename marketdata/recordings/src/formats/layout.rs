@@ -61,6 +61,10 @@ pub(super) enum Column {
     QuoteVolume,
     TickVolume,
     TakerBuyVolume,
+    /// The close after all later dividends and splits.
+    AdjustedClose,
+    Dividend,
+    Split,
     Price,
     Quantity,
     Side,
@@ -101,7 +105,7 @@ impl Column {
 use Column::*;
 
 /// The roles of columns, as `--table` and `market info` name them.
-pub(super) const ROLES: [(Column, &str); 34] = [
+pub(super) const ROLES: [(Column, &str); 37] = [
     (Time, "time"),
     (TimeOfDay, "time-of-day"),
     (CloseTime, "close-time"),
@@ -116,6 +120,9 @@ pub(super) const ROLES: [(Column, &str); 34] = [
     (Volume, "volume"),
     (QuoteVolume, "quote-volume"),
     (TakerBuyVolume, "taker-buy-volume"),
+    (AdjustedClose, "adjusted-close"),
+    (Dividend, "dividend"),
+    (Split, "split"),
     (Price, "price"),
     (Quantity, "quantity"),
     (Side, "side"),
@@ -186,7 +193,16 @@ impl Layout {
     /// The columns that it reads if they are there, besides those that name the market.
     pub(super) fn optional(self) -> &'static [Column] {
         match self {
-            Layout::Candles => &[Volume, QuoteVolume, CloseTime, TakerBuyVolume, RecordType],
+            Layout::Candles => &[
+                Volume,
+                QuoteVolume,
+                CloseTime,
+                TakerBuyVolume,
+                RecordType,
+                AdjustedClose,
+                Dividend,
+                Split,
+            ],
             Layout::Trades | Layout::AggregateTrades => &[Side, IsBuyerMaker],
             Layout::Quotes | Layout::BookSnapshots => &[Action],
             Layout::NestedBooks => &[BidSize, AskSize],

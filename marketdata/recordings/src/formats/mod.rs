@@ -4,6 +4,7 @@
 //! the kinds that the header allows, `confirmation` checks them against the rows, `conventions` infers how numbers
 //! and times are written, `table` parses the cells, and `events` converts a row to events.
 
+mod action_columns;
 mod book_table;
 mod columns;
 mod confirmation;
@@ -38,10 +39,11 @@ mod vocabulary;
 mod volumes;
 mod yahoo;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 
+use crate::corporate_actions::Day;
 use crate::input::Input;
 use crate::interval::Interval;
 use crate::symbol::{Options, in_folders, in_name, ticker_in_name};
@@ -155,6 +157,22 @@ impl Format {
         };
         let names = Names::new(input, &shape.columns, self.symbol(input, options)?, options);
         Ok(Box::new(TableReader::new(Table::open(input, Shape::clone(shape))?, names)))
+    }
+
+    /// Adds the days of each symbol, if the file has a column about dividends or splits.
+    pub(crate) fn read_days(
+        &self,
+        input: &Input,
+        options: &Options,
+        days: &mut BTreeMap<String, Vec<Day>>,
+    ) -> Result<()> {
+        let has_column = |shape: &&Shape| {
+            action_columns::COLUMNS.iter().any(|column| shape.columns.has(*column))
+        };
+        let Some(shape) = self.shape().filter(has_column) else { return Ok(()) };
+        let names = Names::new(input, &shape.columns, self.symbol(input, options)?, options);
+        action_columns::read(Table::open(input, shape.clone())?, names, days);
+        Ok(())
     }
 
     /// The symbol of the whole file, or `None` if each row has its own.

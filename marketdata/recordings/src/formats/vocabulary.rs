@@ -103,6 +103,9 @@ const RULES: &[Rule] = &[
     rule(Column::FundingTime, &["funding", "timestamp"], ""),
     rule(Column::FundingHours, &["funding", "interval", "hours"], ""),
     rule(Column::RecordType, &["rtype"], ""),
+    rule(Column::AdjustedClose, &["adjusted|adj", "close"], "price"),
+    rule(Column::Dividend, &["dividends|dividend|divcash"], "ex|cash|amount"),
+    rule(Column::Split, &["splits|split"], "stock|ratio|factor|coefficient"),
 ];
 
 /// The rules for names with a number. `bids_5` is a price only if there is no `bid_price_5`, as it may be a total.

@@ -29,7 +29,7 @@ def arguments(market: Paths | None, options: Mapping[str, Any]) -> list[str]:
     words += [] if "speed" in given else ["--lockstep"]
     for name, value in given.items():
         values = value if isinstance(value, (list, tuple)) else [value]
-        words += [f"--{name}={_text(name, it)}" for it in values]
+        words += [f"--{name}" if item is True else f"--{name}={_text(name, item)}" for item in values]
     return words
 
 
@@ -38,4 +38,4 @@ def _text(name: str, value: Any) -> str:
         return str(time_ms(value))
     if isinstance(value, timedelta):
         return f"{duration_ms(value)}ms"
-    return str(value) if name == "speed" else text(value)
+    return str(value) if name in ("speed", "hours") else text(value)

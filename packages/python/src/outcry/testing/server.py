@@ -211,6 +211,8 @@ class Server(Running):
         funding_rate: Number | None = None,
         volatility: Number | None = None,
         trend: Number | None = None,
+        hours: str | None = None,
+        adjust: bool = False,
     ) -> None:
         limits = rate_limits if isinstance(rate_limits, Mapping) else {}
         configuration = venue.configuration(symbols or {}, fees or {}, limits)
@@ -224,7 +226,8 @@ class Server(Running):
         playback = {"from": from_, "to": to, "symbol": symbol, "speed": speed, "latency": latency, "seed": seed}
         book = {"spread": spread, "slippage": slippage, "depth": depth}
         prices = {"funding-rate": funding_rate, "volatility": volatility, "trend": trend}
-        options += recording.arguments(market, {**playback, **book, **prices})
+        of_stocks = {"hours": hours, "adjust": adjust or None}
+        options += recording.arguments(market, {**playback, **book, **prices, **of_stocks})
         if (futures or mark) and market is None:
             raise ValueError("`futures` and `mark` can only be used with a recording: pass its path as `market`")
         options += ["--futures"] if futures else []
