@@ -100,6 +100,12 @@ pub(crate) fn parse(text: &[u8], order: DateOrder) -> Option<WrittenTime> {
         .or_else(|| grouped_unix_time(text))
 }
 
+/// Whether the text is a date before 2 January 1970. The day before that begins at time 0, or earlier in some zones.
+pub(crate) fn is_too_early(text: &[u8], order: DateOrder) -> bool {
+    let date = Scanner(text).date(order).filter(|_| unix_time(text).is_none());
+    date.is_some_and(|date| ((1800, 1, 1)..=(1970, 1, 1)).contains(&date))
+}
+
 /// A date and a time of day in two cells. The date may be written as its midnight, or as a spreadsheet's number.
 pub(crate) fn parse_apart(date: &[u8], clock: &[u8], order: DateOrder) -> Option<WrittenTime> {
     parse(&[date, b" ", clock].concat(), order).or_else(|| {

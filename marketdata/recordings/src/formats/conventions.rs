@@ -142,7 +142,9 @@ impl CandleTimes {
         while candles.rows < (SAMPLE_ROWS + times.len()).min(SAMPLE_ROWS_MAX)
             && table.advance(&mut 0).unwrap_or(false)
         {
-            if is_missing(table.cell(Column::Time)) && table.has(Column::Time) {
+            if (is_missing(table.cell(Column::Time)) && table.has(Column::Time))
+                || table.is_too_early()
+            {
                 continue;
             }
             let Ok(time) = table.row_time(true) else { break };

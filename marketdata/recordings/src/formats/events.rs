@@ -17,6 +17,7 @@ use super::{volumes, yahoo};
 use crate::interval::Interval;
 
 const WITHOUT_PRICES: &str = "a row has no prices: such rows are left out";
+const TOO_EARLY: &str = "the clock begins in 1970: earlier candles are left out";
 const WIDENED: &str = "open or close is just outside low and high: such candles are widened";
 const QUOTE_VOLUME: &str =
     "Yahoo has the volume of a coin in the quote currency: it is converted at the close";
@@ -79,6 +80,10 @@ impl TableReader {
             self.notes.add(row.number, WITHOUT_PRICES);
             return Ok(());
         }
+        if self.table.is_too_early() {
+            self.notes.add(row.number, TOO_EARLY);
+            return Ok(());
+        }
         let Some(name) = self.names.of_row(&self.table)? else { return Ok(()) };
         row.time = self.table.row_time(layout != Layout::Candles || name != self.current.name)?;
         let is_ordered_by_id = publisher == Publisher::Binance && self.table.has(Column::Id);
@@ -136,6 +141,8 @@ impl TableReader {
             (Layout::Candles, _) => {
                 Column::OHLC.iter().any(|it| self.lacks(*it))
                     || Column::OHLC.iter().all(|it| is_zero(self.table.cell(*it)))
+                    // Yahoo has no opens for the early years of an index.
+                    || (self.table.shape.conventions.is_from_yahoo && is_zero(self.table.cell(Column::Open)))
             }
             (Layout::Trades, Publisher::Unknown | Publisher::Databento) | (Layout::Levels, _) => {
                 self.lacks(Column::Price)

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, anyhow, ensure};
 use csv::ByteRecord;
-use protocol::{HOUR_NS, MILLISECOND_NS};
+use protocol::{DAY_NS, HOUR_NS, MILLISECOND_NS};
 
 use super::columns::Columns;
 use super::container::Container;
@@ -144,6 +144,13 @@ impl Table {
         let is_unusable =
             || cell.starts_with(b"-") || cell == UNDEFINED_PRICE || number::is_zero(cell);
         is_missing(cell) || self.shape.columns.publisher == Publisher::Databento && is_unusable()
+    }
+
+    /// Whether the row is a candle from before the clock's first day.
+    pub(super) fn is_too_early(&self) -> bool {
+        self.shape.columns.layout == Layout::Candles
+            && self.shape.conventions.interval.is_none_or(|interval| interval.0 >= DAY_NS)
+            && date::is_too_early(self.cell(Column::Time), self.shape.conventions.date_order)
     }
 
     /// The time of the row in UTC. In an hour that the zone repeats, it is the one that continues the rows above.
