@@ -3,16 +3,19 @@
 
 use gateway_core::calendar::{DATE_ALLOWED, parse_date, parse_status, settable_words};
 use gateway_core::error::ApiError;
+use protocol::command::MassCancel;
 use protocol::date::day_text;
 use protocol::instrument::Symbol;
 use protocol::rules::RULES_STOCK_OPERATIONS;
 use protocol::trading_day::{EndTradingDay, LiftHalt, SetLastClose, SetPhase};
-use protocol::{Envelope, InstrumentStatus, Price};
+use protocol::{AccountId, Envelope, InstrumentId, InstrumentStatus, MassCancelCause, Price};
 use serde::Deserialize;
 
 use super::request::{Admin, AdminResult, decimal, find_instrument, object, rejection};
 
 const ADVICE: &str = "set trading_days = true in the calendar";
+const OLD_ORDERS: &str = "open orders keep their prices, stop prices and quantities, which are wrong after a split: \
+                          repeat this request with \"cancelOrders\": true to cancel them";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -21,9 +24,11 @@ struct NewPhase {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct NewClose {
     price: String,
+    #[serde(default)]
+    cancel_orders: bool,
 }
 
 #[derive(Deserialize)]
@@ -60,7 +65,34 @@ impl Admin<'_> {
         if self.core()?.views.controls.rules_version < RULES_STOCK_OPERATIONS {
             return Err(rejection(409, "this needs outcry 0.10: upgrade all nodes first"));
         }
-        self.execute(SetLastClose { envelope: Envelope::INTERNAL, symbol, price }).await
+        let envelope = Envelope::INTERNAL;
+        let instrument = find_instrument(&self.core()?.views, symbol.as_str())?.id;
+        let set = SetLastClose { envelope, symbol, price };
+        let mut canceled = 0;
+        if requested.cancel_orders {
+            let cause = MassCancelCause::Administrator;
+            canceled = self
+                .submit(MassCancel { envelope, account: AccountId::NONE, instrument, cause })
+                .await?;
+            // The request may repeat one that has warned of these orders.
+            self.ensure(set).await?;
+        } else {
+            self.submit(set).await?;
+        }
+        let open = self.open_orders(instrument)?;
+        Ok(object(|json| {
+            json.number_field("canceled", canceled);
+            json.number_field("openOrders", open);
+            if open > 0 {
+                json.text_field("warning", OLD_ORDERS);
+            }
+        }))
+    }
+
+    fn open_orders(&self, instrument: InstrumentId) -> Result<u64, ApiError> {
+        let core = self.core()?;
+        let activities = core.views.accounts.iter().filter_map(|account| account.on(instrument));
+        Ok(activities.map(|activity| activity.open_count() as u64).sum())
     }
 
     pub(super) async fn end_day(&self) -> AdminResult {

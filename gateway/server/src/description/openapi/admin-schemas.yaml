@@ -547,6 +547,14 @@
       required: [price]
       properties:
         price: { $ref: "#/components/schemas/Price" }
+        cancelOrders: { type: boolean, description: Cancels the symbol's open orders first }
+    LastCloseSet:
+      type: object
+      required: [canceled, openOrders]
+      properties:
+        canceled: { type: integer }
+        openOrders: { type: integer }
+        warning: { type: string, description: Only if orders are still open }
     EndOfDay:
       description: With `date`, a repeated request cannot end a second day.
       type: object

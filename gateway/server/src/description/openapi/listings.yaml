@@ -43,7 +43,7 @@
         - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
       requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewClose" } } } }
       responses:
-        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/LastCloseSet" } } } }
         "400": { $ref: "#/components/responses/Refused" }
         "401": { $ref: "#/components/responses/NoToken" }
         "403": { $ref: "#/components/responses/NotAllowed" }
