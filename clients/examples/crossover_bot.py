@@ -41,6 +41,11 @@ def trade(client: ccxt.binance) -> None:
         return
     if is_rising(closes):
         bought = client.create_market_buy_order(pair, ORDER_VALUE / closes[-1])
+        if bought["status"] == "open":
+            # During a stock's auction the order waits, and its shares would have no stop loss.
+            client.cancel_order(bought["id"], pair)
+        if not bought["filled"]:
+            return
         # If the fee was paid in the base asset, the account has a little less than it bought.
         amount = min(bought["filled"], client.fetch_balance()[market["base"]]["free"])
         stop = {"stopLossPrice": bought["average"] * (1 - STOP_DISTANCE)}
