@@ -51,7 +51,10 @@ class Backtest:
         return self.request(method, f"{path}?{text}&signature={signature}", {"X-MBX-APIKEY": self.key})
 
     def run(self, time: int | str, action: str = "run") -> Any:
-        body = json.dumps({"action": action, "until": time}).encode()
+        return self.clock(action=action, until=time)
+
+    def clock(self, **fields: Any) -> Any:
+        body = json.dumps(fields).encode()
         state = self.request("POST", "/admin/v1/clock", {"Authorization": f"Bearer {self.token}"}, body)
         self.now = state["time"]
         return state

@@ -1,0 +1,49 @@
+"""The report of a day without orders, and the orders that are open when the last close is set."""
+
+import json
+import subprocess
+from datetime import UTC, datetime
+from decimal import Decimal
+
+import pytest
+from support.lockstep import backtest
+
+CLOSES = {"2024-03-11": 50, "2024-03-12": 61, "2024-03-13": 57}
+FLAGS = ["--stocks", "--funds", "ACME=100,USD=1000", "--fee", "0"]
+
+
+@pytest.fixture
+def recording(tmp_path):
+    path = tmp_path / "ACME.csv"
+    rows = [f"{day},{price},{price},{price},{price},9000" for day, price in CLOSES.items()]
+    path.write_text("\n".join(["date,open,high,low,close,volume", *rows]))
+    return path
+
+
+def test_a_holders_day_without_orders_has_its_profit(binary, tmp_path, recording):
+    data = tmp_path / "data"
+    with backtest(binary, recording, *FLAGS, "--data", data, "--set", "report.enabled=true") as test:
+        test.finish()
+    command = [binary, "report", "day", "2024-03-12", "--json", "--data", data, "--account"]
+    report = json.loads(subprocess.run([*command, "demo-a"], stdout=subprocess.PIPE, check=True).stdout)
+    assert Decimal(report["performance"]["profit"]) == 1100
+    assert (
+        "no account nobody" in subprocess.run([*command, "nobody"], capture_output=True, text=True, check=False).stderr
+    )
+
+
+def test_setting_the_last_close_warns_of_open_orders_and_can_cancel_them(binary, recording):
+    with backtest(binary, recording, *FLAGS) as test:
+        test.order("ACMEUSD", 1, type="LIMIT", timeInForce="GTC", price="49")
+        test.order("ACMEUSD", -1, type="STOP_LOSS", stopPrice="45")
+        test.run(int(datetime(2024, 3, 12, tzinfo=UTC).timestamp() * 1000))
+
+        def set_close(**body):
+            headers = {"Authorization": f"Bearer {test.token}"}
+            return test.request("PUT", "/admin/v1/instruments/ACMEUSD/close", headers, json.dumps(body).encode())
+
+        warned = set_close(price="25")
+        assert warned["openOrders"] == 2
+        assert "cancelOrders" in warned["warning"]
+        assert set_close(price="25", cancelOrders=True) == {"canceled": 2, "openOrders": 0}
+        assert test.signed("GET", "/api/v3/openOrders") == []

@@ -1,0 +1,119 @@
+"""What a backtest of stocks says about dividends, splits, other exchanges and the end of the data."""
+
+import re
+import shlex
+from datetime import UTC, date, datetime, timedelta
+from decimal import Decimal
+from zoneinfo import ZoneInfo
+
+import pytest
+from support.lockstep import backtest
+
+DAYS = [day for day in (date(2024, 3, 11) + timedelta(days=number) for number in range(12)) if day.weekday() < 5]
+FUNDS = ["--funds", "ACME=100,USD=1"]
+YAHOO = "Adj Close,Dividends,Stock Splits"
+
+
+def write(folder, rows, more="", name="ACME"):
+    """A row has a time, one price, and the further cells."""
+    lines = [",".join(map(str, [time, price, price, price, price, 9000, *cells])) for time, price, *cells in rows]
+    path = folder / f"{name}.csv"
+    path.write_text("\n".join([f"Date,Open,High,Low,Close,Volume,{more}".rstrip(","), *lines]))
+    return path
+
+
+def around(before, on, after):
+    """Something happens on the sixth day."""
+    return [(day, *cells) for day, cells in zip(DAYS, [before] * 5 + [on] + [after] * 4, strict=True)]
+
+
+def hold(binary, *arguments):
+    with backtest(binary, *arguments) as test:
+        report = test.finish()
+    return Decimal(report["profit"]), " ".join(report["warnings"])
+
+
+@pytest.mark.parametrize(
+    "columns, rows, missing",
+    [
+        (YAHOO, around((50, 48, 0, 0), (48, 48, 2, 0), (48, 48, 0, 0)), "200.00"),
+        (YAHOO, around((50, 48, 0, 0), (48, 48, 2, 0), (48, 48, 0, 0))[::-1], "200.00"),
+        ("Adj Close", around((50, 48), (48, 48), (48, 48)), "200.00"),
+        ("dividend", around((50, 0), (48, 2), (48, 0)), "200.00"),
+        ("split", around((50, 1), (40, "5:4"), (40, 1)), "1,000.00"),
+        ("split", around((50, 1), (25, 2), (25, 1)), "2,500.00"),
+        ("split", around((5, 1), (50, 0.1), (50, 1)), "-4,500.00"),
+    ],
+)
+def test_what_a_holder_misses_is_named_and_adjust_includes_it(binary, tmp_path, columns, rows, missing):
+    path = write(tmp_path, rows, columns)
+    profit, warnings = hold(binary, path, "--stocks", *FUNDS)
+    assert profit == -Decimal(missing.replace(",", ""))
+    assert f"lacks {missing} USD" in warnings
+    assert str(DAYS[5]) in warnings
+    assert ("not real" in warnings) == missing.startswith("-")
+
+    profit, warnings = hold(binary, path, "--stocks", "--adjust", *FUNDS)
+    assert profit == 0
+    assert "split" not in warnings
+    for flags in [["--from", str(DAYS[5]), *FUNDS], ["--to", str(DAYS[5]), *FUNDS], []]:
+        assert "lacks" not in hold(binary, path, "--stocks", *flags)[1]
+
+
+@pytest.mark.parametrize(
+    "columns, rows",
+    [
+        ("Dividends,Stock Splits", around((48, 0, 0), (48, 2, 0), (48, 0, 0))),
+        ("Dividends,Stock Splits", around((48.12345, 0, 0), (47, 2, 0), (48.12345, 0, 0))),
+        (YAHOO, around((48, 47, 0, 0), (48, 47, 0, 7), (48, 47, 0, 0))),
+    ],
+)
+def test_adjusted_prices_stay_as_they_are(binary, tmp_path, columns, rows):
+    for flags in [[], ["--adjust"]]:
+        profit, warnings = hold(binary, write(tmp_path, rows, columns), "--stocks", *FUNDS, *flags)
+        assert profit == 0
+        assert "split" not in warnings
+
+
+def local(day, minute, zone):
+    return datetime.combine(day, datetime.min.time(), ZoneInfo(zone)) + timedelta(minutes=minute)
+
+
+WITH_HOLIDAY = [date(2024, 3, 25) + timedelta(days=number) for number in range(12) if number % 7 < 5]
+INDIAN_TIMES = [local(day, minute, "Asia/Kolkata") for day in WITH_HOLIDAY for minute in range(555, 930, 15)]
+OTHER_EXCHANGES = {
+    "dates": (WITH_HOLIDAY, "1 day is left out, because the calendar is closed then: 2024-03-29."),
+    "tokyo": ([local(day, 0, "Asia/Tokyo") for day in WITH_HOLIDAY], "closed then: 2024-03-29."),
+    "madrid": ([local(day, 0, "Europe/Madrid") for day in WITH_HOLIDAY], "Europe/Berlin"),
+    "minutes": (INDIAN_TIMES, "`--hours Asia/Kolkata"),
+    "no zone": ([time.replace(tzinfo=None) for time in INDIAN_TIMES], "`--timezone Asia/Kolkata --hours"),
+}
+
+
+@pytest.mark.parametrize("name", OTHER_EXCHANGES)
+def test_the_next_step_for_another_exchange_works_when_pasted(binary, tmp_path, name):
+    times, expected = OTHER_EXCHANGES[name]
+    path = write(tmp_path, [(time, 50 + number % 7) for number, time in enumerate(times)])
+    _, warnings = hold(binary, path, "--stocks", *FUNDS)
+    assert expected in warnings
+    [step] = re.findall(r"`(--[^`]*)`", warnings)
+    assert hold(binary, path, "--stocks", *FUNDS, *shlex.split(step))[1] == "The bot had no fills."
+
+
+def test_only_a_stock_whose_data_ends_counts_as_delisted(binary, tmp_path):
+    other = write(tmp_path, [(day, 20) for day in DAYS], name="BOLT")
+    for days, has_ended in [(DAYS, False), (DAYS[:4] + DAYS[8:], False), (DAYS[:7], False), (DAYS[:4], True)]:
+        path = write(tmp_path, [(day, 50) for day in days])
+        assert ("delisted" in hold(binary, path, other, "--stocks", "--to", str(DAYS[7]), *FUNDS)[1]) == has_ended
+
+
+def test_candles_before_1970_are_left_out(binary, tmp_path):
+    days = [date(1968, 1, 1) + timedelta(days=number) for number in range(760)]
+    rows = [(day, 90 if day < date(1970, 1, 9) else 93) for day in days if day.weekday() < 5]
+    assert hold(binary, write(tmp_path, rows), "--stocks", *FUNDS)[0] == 300
+
+
+def test_a_run_of_generated_stocks_ends_at_to(binary):
+    with backtest(binary, "generated", "--stocks", "--symbols", "ACME", "--to", "2025-01-03") as test:
+        state = test.run("end")
+    assert state["time"] == state["to"] == datetime(2025, 1, 3, tzinfo=UTC).timestamp() * 1000 - 1
