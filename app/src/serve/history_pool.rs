@@ -27,8 +27,8 @@ use crate::report::target;
 const READERS: usize = 2;
 /// The number of queries that may be queued. Further ones are rejected.
 const QUEUE_CAPACITY: usize = 256;
-/// How long a query waits in the queue and for rows that are still being written.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a query waits for the events of rows that another node has written.
+const LOG_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How often to check whether the database exists yet.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -85,7 +85,8 @@ struct Source {
 impl Source {
     /// Fails unless rows with this fingerprint are of this log. Another node may have written them a moment before
     /// this one has their events.
-    fn check(&mut self, fingerprint: Fingerprint, deadline: Instant) -> Result<(), HistoryError> {
+    fn check(&mut self, fingerprint: Fingerprint) -> Result<(), HistoryError> {
+        let deadline = Instant::now() + LOG_TIMEOUT;
         while self.matched != Some(fingerprint) {
             let found = fingerprint.compare(&self.readers);
             match found.map_err(|it| HistoryError::Unreadable(format!("{it:#}")))? {
@@ -116,11 +117,11 @@ impl HistoryLink for ReaderPool {
         self.is_enabled || self.node.has_history_database() || has_writer() && self.knows_database()
     }
 
-    fn read(&self, reader: HistoryCallback) {
+    fn read(&self, timeout: Duration, reader: HistoryCallback) {
         if !self.knows_database() {
             return reader(Err(HistoryError::Unreadable(ELSEWHERE.to_owned())));
         }
-        let sent = self.queries.try_send((reader, Instant::now() + QUERY_TIMEOUT));
+        let sent = self.queries.try_send((reader, Instant::now() + timeout));
         if let Err(TrySendError::Full((reader, _)) | TrySendError::Disconnected((reader, _))) = sent
         {
             reader(Err(HistoryError::Busy));
@@ -195,7 +196,7 @@ impl QueryConnection<'_> {
         };
         let outcome =
             outcome.map_err(|error| read_error(&error)).and_then(|(rows, fingerprint)| {
-                fingerprint.map_or(Ok(()), |it| self.source.check(it, self.deadline))?;
+                fingerprint.map_or(Ok(()), |it| self.source.check(it))?;
                 Ok(rows)
             });
         self.is_broken |= outcome.is_err();

@@ -27,6 +27,11 @@ pub struct Page {
 }
 
 impl Page {
+    /// Leaves out the rows after this time.
+    pub fn up_to(self, end: Stamp) -> Page {
+        Page { end: self.end.min(end), ..self }
+    }
+
     pub fn holds(&self, id: u64, stamp: Stamp) -> bool {
         id >= self.from && stamp >= self.start && stamp <= self.end
     }

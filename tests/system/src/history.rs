@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use accounts::{Fill, Order, OrderList};
 use accounts::{Owner, Page};
 use binance_api::endpoint::{Call, Caller, Handler};
-use binance_api::history_query::HistoryResponse;
+use binance_api::history_query::{HistoryResponse, Older};
 use binance_api::params::Params;
 use binance_spot::SPOT as ENDPOINTS;
 use gateway_core::json::TimeUnit;
@@ -27,7 +27,7 @@ use random_log::{RandomLog, Shape};
 struct BusyHistory;
 
 impl HistoryLink for BusyHistory {
-    fn read(&self, reader: HistoryCallback) {
+    fn read(&self, _: std::time::Duration, reader: HistoryCallback) {
         reader(Err(HistoryError::Busy));
     }
 }
@@ -242,13 +242,12 @@ fn random_query(random: &mut Random, core: &Gateway) -> (&'static str, String) {
     (method, query)
 }
 
-/// Returns the response, and whether it also used the history tables.
-fn respond(
+/// Returns the response, or what builds it from the history tables.
+fn begin_query(
     core: &Gateway,
-    tables: Option<&mut Tables>,
     account: AccountId,
     (method, query): &(&str, String),
-) -> (String, bool) {
+) -> Result<String, Older> {
     let params = Params::of_rest(query, "").unwrap();
     let (now, deadline) = (core.views.stamp, Stamp::NEVER);
     let caller = Some(Caller { account, key: ApiKey::EMPTY, since: Stamp(0) });
@@ -267,15 +266,13 @@ fn respond(
     };
     match recall(&core.views, &call) {
         Ok(HistoryResponse::AwaitsCandles) => panic!("nothing is mirrored"),
-        Ok(HistoryResponse::Complete(text)) => (text, false),
+        Ok(HistoryResponse::Complete(text)) => Ok(text),
         Ok(HistoryResponse::List(_)) => panic!("{method} is no long list"),
         Ok(HistoryResponse::Candles(mut work)) => {
-            (work(&core.views, std::time::Duration::MAX).unwrap(), false)
+            Ok(work(&core.views, std::time::Duration::MAX).unwrap())
         }
-        Ok(HistoryResponse::Older(older)) => {
-            (older(tables.unwrap()).unwrap_or_else(|error| error.body()), true)
-        }
-        Err(error) => (error.body(), false),
+        Ok(HistoryResponse::Older(older)) => Err(older),
+        Err(error) => Ok(error.body()),
     }
 }
 
@@ -287,8 +284,12 @@ fn check(seed: u64, kept: usize, lag: usize) -> BTreeMap<&'static str, u64> {
     let mut tables = Tables { written: gateway(EVERYTHING), waiting: VecDeque::new() };
     let (mut random, mut counts) = (Random::new(seed), BTreeMap::new());
     let shape = Shape { instruments: 2, accounts: 3, open_orders: 40, ..Shape::default() };
+    // These read the tables ten commands after their moment.
+    let mut delayed: Vec<(Stamp, Older, String)> = Vec::new();
     RandomLog::pairs_or_stocks(seed, shape).play(COMMANDS, |sequence, _, events| {
         let Some(Event::CommandBegan(began)) = events.first() else { return };
+        // The tables tell moments apart only by their time.
+        delayed.retain(|(stamp, ..)| *stamp < began.stamp);
         let command_events = (*began, events.to_vec());
         follow(&mut few, &command_events);
         follow(&mut all, &command_events);
@@ -300,12 +301,22 @@ fn check(seed: u64, kept: usize, lag: usize) -> BTreeMap<&'static str, u64> {
         if sequence.0 < 500 || sequence.0 % 10 > 0 {
             return;
         }
+        let mut read = |older: Older| older(&mut tables).unwrap_or_else(|error| error.body());
+        for (_, older, expected) in delayed.drain(..) {
+            assert_eq!(read(older), expected, "seed {seed}, {sequence:?}");
+            *counts.entry("delayed").or_insert(0) += 1;
+        }
         for account in (1..=2).map(AccountId) {
             let request = random_query(&mut random, &all);
-            let (expected, _) = respond(&all, None, account, &request);
-            let (found, is_older) = respond(&few, Some(&mut tables), account, &request);
+            let expected = begin_query(&all, account, &request).ok().unwrap();
+            let begun = begin_query(&few, account, &request);
+            let is_older = begun.is_err();
+            let found = begun.unwrap_or_else(&mut read);
             assert_eq!(found, expected, "seed {seed}, {sequence:?}, {account:?}: {request:?}");
             *counts.entry(request.0).or_insert(0) += u64::from(is_older && found.len() > 2);
+            if let Err(older) = begin_query(&few, account, &request) {
+                delayed.push((began.stamp, older, expected));
+            }
         }
     });
     counts
@@ -319,6 +330,6 @@ fn a_gateway_that_keeps_little_responds_like_one_that_keeps_all() {
             *counts.entry(method).or_insert(0) += count;
         }
     }
-    assert_eq!(counts.len(), 8, "{counts:?}");
+    assert_eq!(counts.len(), 9, "{counts:?}");
     assert!(counts.values().all(|count| *count > 10), "hardly anything was asked: {counts:?}");
 }

@@ -1,5 +1,6 @@
 //! Queries that reach further back than the views. The rows from the views are passed to a thread that may
-//! block, which reads the older rows and puts them in front.
+//! block, which reads the older rows and puts them in front. It reads none that are newer than the evicted ones,
+//! because the database may be ahead of the query's moment.
 
 use std::collections::BTreeMap;
 

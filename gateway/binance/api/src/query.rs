@@ -53,7 +53,7 @@ struct Query {
     scope: LimitScope,
     /// The copy of the views that a `lag` fault rule has selected.
     stale: Option<u64>,
-    /// When it began to wait for a mirror's candles, or for the order-by-order books.
+    /// When it began to wait for a mirror's candles, the order-by-order books or the history database.
     waits_since: Option<Instant>,
     order_thread: OrderThread,
     requester: Requester,

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering, fence};
+use std::time::Duration;
 
 use accounts::{Fill, Order, OrderList, Owner, Page};
 use marketdata::orders::OrderBooks;
@@ -123,8 +124,8 @@ pub trait HistoryLink: Send + Sync {
     }
 
     /// Calls `reader` exactly once: on a thread that may block, after the readers queued before it. If the
-    /// queue is full, it calls it at once with an error.
-    fn read(&self, reader: HistoryCallback);
+    /// queue is full, it calls it at once with an error. The store waits this long for rows that are not written yet.
+    fn read(&self, timeout: Duration, reader: HistoryCallback);
 }
 
 /// A callback that gets the history store, or the reason why it is not available.

@@ -46,6 +46,8 @@ pub enum QueryGroup {
         is_socket: bool,
         method: Method,
         interval: Option<Interval>,
+        /// The logarithm of its `limit`, so that a small query does not wait for all larger ones.
+        limit_bits: Option<u32>,
     },
 }
 
@@ -141,7 +143,13 @@ mod tests {
 
     fn group(account: u32) -> QueryGroup {
         let requester = Requester::Account(AccountId(account));
-        QueryGroup::Client { requester, is_socket: false, method: Method::Klines, interval: None }
+        QueryGroup::Client {
+            requester,
+            is_socket: false,
+            method: Method::Klines,
+            interval: None,
+            limit_bits: None,
+        }
     }
 
     #[tokio::test]

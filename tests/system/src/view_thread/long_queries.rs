@@ -32,8 +32,13 @@ fn exchange_with_busy_lists() -> (Exchange, Vec<QueryPermit>) {
     }
     let permits = (0..Sizes::TINY.long_queries_max as u32).map(|number| {
         let requester = Requester::Account(AccountId(1_000 + number));
-        let group =
-            QueryGroup::Client { requester, is_socket: true, method: Method::Ping, interval: None };
+        let group = QueryGroup::Client {
+            requester,
+            is_socket: true,
+            method: Method::Ping,
+            interval: None,
+            limit_bits: None,
+        };
         exchange.gateway.shared.long_queries.try_permit(group, LongWork::List).unwrap()
     });
     let permits = permits.collect();

@@ -4,7 +4,6 @@ use accounts::Page;
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::Views;
-use gateway_core::state::link::HistoryPoint;
 use marketdata::{AggregateTrade, Instrument, TradeRow, Trades};
 use protocol::{AggregateTradeId, Stamp, TradeId};
 
@@ -48,10 +47,11 @@ pub fn trades_of(
         return HistoryResponse::Complete(rows(format, &kept));
     }
     let page = Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..any(limit) };
-    let (symbol, moment) = (instrument.definition.symbol, before(views, first));
+    let kept_from = kept_from(views, first);
+    let (symbol, moment) = (instrument.definition.symbol, point_after(views, kept_from));
     HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
-        let older = store.trades(symbol, &page)?;
+        let older = store.trades(symbol, &page.up_to(kept_from))?;
         Ok(rows(format, &merge(&page, older, kept, |trade| trade.id)))
     }))
 }
@@ -61,9 +61,9 @@ fn is_complete(first: Option<(u64, Stamp)>, from: Option<u64>) -> bool {
     first.is_some_and(|(first, _)| first <= 1 || from.is_some_and(|from| from >= first))
 }
 
-/// Returns the point in the log that covers everything before the first kept row.
-fn before(views: &Views, first: Option<(u64, Stamp)>) -> HistoryPoint {
-    point_after(views, first.map_or(views.stamp, |(_, stamp)| stamp))
+/// Returns the time after which the views have every row.
+fn kept_from(views: &Views, first: Option<(u64, Stamp)>) -> Stamp {
+    first.map_or(views.stamp, |(_, stamp)| stamp)
 }
 
 /// Returns the page of the newest rows.
@@ -122,10 +122,11 @@ pub fn aggregates_of(
         is_from_start: from.is_some() || start.is_some(),
         limit,
     };
-    let (symbol, moment) = (instrument.definition.symbol, before(views, first));
+    let kept_from = kept_from(views, first);
+    let (symbol, moment) = (instrument.definition.symbol, point_after(views, kept_from));
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
-        let older = store.aggregate_trades(symbol, &page)?;
+        let older = store.aggregate_trades(symbol, &page.up_to(kept_from))?;
         Ok(aggregate_rows(format, &merge(&page, older, kept, |trade| trade.id)))
     })))
 }

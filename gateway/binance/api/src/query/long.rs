@@ -7,10 +7,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use gateway_core::error::ApiError;
-use gateway_core::state::ViewCore;
 use gateway_core::state::history_storage::read_checked;
+use gateway_core::state::link::HistoryCallback;
 use gateway_core::state::lists::{List, Sliced};
 use gateway_core::state::long_queries::{LongWork, QueryGroup};
+use gateway_core::state::{HistoryError, ViewCore};
 use marketdata::Interval;
 
 use super::Query;
@@ -20,6 +21,10 @@ use crate::history_query::Older;
 /// How long a query waits for a mirror's candles, and how many may wait. Common clients give up after ten seconds.
 const CANDLES_TIMEOUT: Duration = Duration::from_secs(8);
 const CANDLE_QUERIES_MAX: usize = 1_024;
+/// How long a query waits for rows that the history database does not have yet.
+const HISTORY_TIMEOUT: Duration = Duration::from_secs(3);
+/// On a WebSocket it gives up its place this often meanwhile, so that the connection's other messages go on.
+const HISTORY_ATTEMPT: Duration = Duration::from_millis(100);
 
 impl Query {
     pub(super) fn write_list(mut self, core: &mut ViewCore, list: List) {
@@ -89,12 +94,21 @@ impl Query {
             return self.finish(Err(ApiError::busy()));
         };
         self.resume_reading();
+        let waited = self.waits_since.get_or_insert_with(Instant::now).elapsed();
         if !self.take_permit(core, LongWork::Database) {
             return self.wait_for_permit(core, LongWork::Database);
         }
-        history.read(Box::new(move |store| {
-            self.finish(store.map_err(ApiError::from).and_then(older));
-        }));
+        let left = HISTORY_TIMEOUT.saturating_sub(waited);
+        let timeout = if self.is_socket { left.min(HISTORY_ATTEMPT) } else { left };
+        let reader: HistoryCallback =
+            Box::new(move |store| match store.map_err(ApiError::from).and_then(older) {
+                Err(error) if timeout < left && error == HistoryError::Behind.into() => {
+                    self.let_others_pass();
+                    self.begin_again_later();
+                }
+                result => self.finish(result),
+            });
+        history.read(timeout, reader);
     }
 
     pub(super) fn wait_for_candles(mut self, core: &mut ViewCore) {
@@ -114,6 +128,10 @@ impl Query {
             is_socket: self.is_socket,
             method: self.endpoint.method,
             interval: self.params.get("interval").and_then(Interval::parse),
+            limit_bits: self
+                .params
+                .get("limit")
+                .and_then(|text| text.parse::<u16>().ok()?.checked_ilog2()),
         }
     }
 

@@ -92,7 +92,9 @@ pub(super) fn order(views: &Views, call: &Call<'_>) -> HistoryResult {
             Ok(HistoryResponse::Older(Box::new(move |store| {
                 store.wait_for(moment)?;
                 let found = store.orders(&owner, &page)?;
-                respond(found.first().filter(|order| order.id.0 == from))
+                respond(
+                    found.first().filter(|order| order.id.0 == from && order.created <= evicted),
+                )
             })))
         }
         _ => Ok(HistoryResponse::Complete(respond(found.as_deref())?)),
@@ -134,7 +136,7 @@ pub(super) fn all_orders(views: &Views, call: &Call<'_>) -> HistoryResult {
     let moment = point_after(views, evicted.closed);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
-        let older = store.orders(&owner, &page)?;
+        let older = store.orders(&owner, &page.up_to(evicted.placed))?;
         Ok(Json::objects(unit, &merge(&page, older, kept, |order| order.id), write))
     })))
 }
@@ -179,7 +181,7 @@ pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
     let moment = point_after(views, evicted);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
-        let mut older = store.order_lists(of, &page)?;
+        let mut older = store.order_lists(of, &page.up_to(evicted))?;
         older.retain(|(list, _)| !known.contains(&list.id));
         Ok(Json::objects(unit, &merge(&page, older, kept, |(list, _)| list.id), write))
     })))
@@ -222,7 +224,7 @@ pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let moment = point_after(views, evicted);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
-        let older = store.fills(&owner, order, &page)?;
+        let older = store.fills(&owner, order, &page.up_to(evicted))?;
         // Both sides of a trade may be the account's own: they stay in the order of their events.
         let mut fills = older;
         let known = fills.iter().map(|it| (it.trade, it.order)).collect::<BTreeSet<_>>();
