@@ -19,8 +19,8 @@ const SETTL_CURRENCY: u32 = 120;
 const SECURITY_TYPE: u32 = 167;
 const ALLOC_SETTL_CURRENCY: u32 = 736;
 
-/// The values of SecurityType in FIX 4.2 and 4.4 for derivatives, preferred stocks, financing and debt.
-const OTHER_SECURITY_TYPES: &str = "OPT FUT WAR MLEG FORWARD PS REPO RP RVRP BUYSELL SECLOAN SL SECPLEDGE \
+/// The values of SecurityType in FIX for derivatives, preferred stocks, financing and debt.
+const OTHER_SECURITY_TYPES: &str = "OPT FUT OOF OOP OOC CDS IRS FXFWD FXNDF FXSWAP WAR MLEG FORWARD PS REPO RP RVRP BUYSELL SECLOAN SL SECPLEDGE \
     EUSUPRA FAC FADN PEF SUPRA CORP CPP CB DUAL EUCORP XLINKD STRUCT YANK BRADY EUSOV GOVT TBOND TINT TIPS \
     TCAL TPRN UST USTB TNOTE TBILL TERM RVLV RVLVTRM BRIDGE LOFC SWING DINP DEFLTED WITHDRN REPLACD MATURED \
     AMENDED RETIRED BA BN BOX CD CL CP DN EUCD EUCP LQN MTN ONITE PN PZFJ STN TD XCN YCD ABS CMBS CMO IET MBS \
@@ -47,6 +47,7 @@ fn of_instrument(message: &Message<'_>, tag: u32, value: &[u8]) -> Option<&'stat
         // The first letter is the category: debt, a future, an option or a right. EP is a preferred stock.
         461 if matches!(value, [b'D' | b'F' | b'O' | b'R', ..] | [b'E', b'P', ..]) => "CFICode",
         541 => "MaturityDate",
+        555 => "NoLegs",
         // A contract for difference, or a swap.
         775 => "BookingType",
         _ => return None,

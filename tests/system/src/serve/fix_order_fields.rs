@@ -53,6 +53,8 @@ fn a_field_that_asks_for_another_order_is_rejected_by_its_tag() {
         ("65=PR", 65),
         ("63=7", 63),
         ("167=CORP", 167),
+        ("167=OOF", 167),
+        ("555=1|600=ETHUSDT", 555),
         ("167=OPT|201=0", 167),
         ("201=1", 201),
         ("200=202703", 200),
