@@ -155,7 +155,7 @@ pub struct Options {
     pub time: Time,
     /// In a recorded market, a signed request may have any timestamp.
     pub ignores_timestamps: bool,
-    /// The clients' clocks show the recording's time, so listen keys expire by that.
+    /// The clients' clocks show the recording's time, so listen keys expire by that, and FIX sends it.
     pub clients_have_recorded_time: bool,
     /// The seed of generated client order ids; `None` for a random one.
     pub seed: Option<u64>,

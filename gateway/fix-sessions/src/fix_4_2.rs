@@ -2,8 +2,9 @@
 //!
 //! The log and the store have only FIX 4.4. Every node counts the messages, so each one becomes exactly one.
 
+use accounts::Order;
 use fix::{Field, Fields, Message, msg_type, parse_number, tag};
-use protocol::CloseReason;
+use protocol::{CloseReason, OrderStatus};
 
 use crate::reports::exec_type;
 
@@ -28,6 +29,16 @@ const CANCELING_REASONS: [CloseReason; 4] = [
 
 /// FIX 4.2 ends with this tag.
 const TAG_MAX: u32 = 446;
+
+/// Returns an order with its status in FIX 4.2. A rejection lacks the reason, so it cannot be translated later.
+pub(crate) fn order(order: &Order) -> Order {
+    let is_canceled = order.status == OrderStatus::Expired
+        && order.close_reason.is_some_and(|reason| CANCELING_REASONS.contains(&reason));
+    Order {
+        status: if is_canceled { OrderStatus::Canceled } else { order.status },
+        ..order.clone()
+    }
+}
 
 /// Writes the fields of a message from MsgType on. They may be written in several parts.
 pub(crate) fn write(message: &Message<'_>, part: &[Field<'_>], out: &mut Fields<'_>) {

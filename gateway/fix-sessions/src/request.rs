@@ -58,6 +58,7 @@ pub struct RequestIds {
     /// Its MsgSeqNum.
     pub number: u32,
     pub(crate) msg_type: &'static str,
+    pub(crate) version: Version,
     pub(crate) client_order_id: Echo,
     pub(crate) original_id: Echo,
     pub(crate) order_id: Option<u64>,
@@ -319,6 +320,7 @@ impl<'a> Request<'a> {
         let ids = RequestIds {
             number,
             msg_type,
+            version: Version::of(message),
             client_order_id: echo(tag::CL_ORD_ID)?,
             original_id: echo(tag::ORIG_CL_ORD_ID)?,
             order_id: order_id(message),

@@ -3,12 +3,13 @@
 
 use accounts::Order;
 use fix::time::Precision;
-use fix::{Fields, msg_type, tag};
+use fix::{Fields, Version, msg_type, tag};
 use protocol::command::MassCancel;
 use protocol::event::CommandBegan;
 use protocol::{OrderStatus, Record, RejectReason, Stamp};
 
 use crate::connection_id::ConnectionId;
+use crate::fix_4_2;
 use crate::message::{Outgoing, write_text};
 use crate::rejection::{Rejection, UNKNOWN_SYMBOL, UNSUPPORTED};
 use crate::reports::{NO_ORDER_ID, exec_type, ord_status, side, write_state};
@@ -23,6 +24,8 @@ impl RequestIds {
         connection: ConnectionId,
         now: Stamp,
     ) -> Outgoing {
+        let translated = order.filter(|_| self.version == Version::Fix42).map(fix_4_2::order);
+        let order = translated.as_ref().or(order);
         let text = format!("{} {}", rejection.code, rejection.text);
         let mut response = match self.msg_type {
             msg_type::NEW_ORDER_SINGLE => self.rejected_order(rejection, order, connection),

@@ -38,8 +38,16 @@ pub(crate) struct Routes {
     /// A route is the header fields of a response.
     of_logon: Vec<u8>,
     others: Vec<Vec<u8>>,
-    /// The index in `others` for the newer ids, and for the older ones. `None` stands for the Logon's route.
-    by_id: [FxHashMap<Id, Option<u16>>; 2],
+    /// The newer ids, and the older ones.
+    by_id: [FxHashMap<Id, Noted>; 2],
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Noted {
+    /// The index in `others`. `None` stands for the Logon's route.
+    index: Option<u16>,
+    /// The id is the ClOrdID of an order that may still trade.
+    is_open: bool,
 }
 
 /// Whether a request has a route. The other fields of a third party need its CompID.
@@ -64,8 +72,20 @@ impl Routes {
             self.by_id[1] = std::mem::take(&mut self.by_id[0]);
         }
         let is_status = request.msg_type() == msg_type::ORDER_STATUS_REQUEST;
-        let ids = [number_id(request, tag::MSG_SEQ_NUM), text_id(request, is_status)];
-        self.by_id[0].extend(ids.into_iter().flatten().map(|id| (id, index)));
+        let noted = Noted { index, is_open: false };
+        self.by_id[0].extend(number_id(request, tag::MSG_SEQ_NUM).map(|id| (id, noted)));
+        let Some(id) = text_id(request, is_status) else { return };
+        // A duplicate is rejected, and must not redirect the fills of the order that has its ClOrdID.
+        if self.find(id).is_some_and(|known| known.is_open) {
+            self.by_id[0].insert(duplicate_of(id), noted);
+            return;
+        }
+        self.by_id.iter_mut().for_each(|ids| _ = ids.remove(&duplicate_of(id)));
+        self.by_id[0].insert(id, Noted { index, is_open: id.0 == tag::CL_ORD_ID });
+    }
+
+    fn find(&mut self, id: Id) -> Option<&mut Noted> {
+        self.by_id.iter_mut().find_map(|ids| ids.get_mut(&id))
     }
 
     fn index_of(&mut self, route: Vec<u8>) -> u16 {
@@ -78,18 +98,25 @@ impl Routes {
     }
 
     /// Returns the header fields that a message gets.
-    pub(crate) fn of(&self, response: &Message<'_>) -> &[u8] {
+    pub(crate) fn of(&mut self, response: &Message<'_>) -> &[u8] {
         if self.others.is_empty() {
             return &self.of_logon;
         }
         let is_status = response.get(tag::EXEC_TYPE) == Some(&[exec_type::ORDER_STATUS]);
+        let is_rejection = response.get(tag::EXEC_TYPE) == Some(&[exec_type::REJECTED])
+            || response.msg_type() == msg_type::ORDER_CANCEL_REJECT;
+        let of_order = text_id(response, false);
+        let is_closed = matches!(response.get(tag::ORD_STATUS), Some(b"2" | b"4" | b"8" | b"C"));
+        if is_closed && let Some(noted) = of_order.and_then(|id| self.find(id)) {
+            noted.is_open = false;
+        }
         let ids = [
             number_id(response, tag::REF_SEQ_NUM),
+            of_order.filter(|_| is_rejection).map(duplicate_of),
             text_id(response, is_status),
-            text_id(response, false),
+            of_order,
         ];
-        let find = |id: Id| self.by_id.iter().find_map(|ids| ids.get(&id).copied());
-        match ids.into_iter().flatten().find_map(find).flatten() {
+        match ids.into_iter().flatten().find_map(|id| Some(self.find(id)?.index)).flatten() {
             Some(index) => self.others.get(usize::from(index)).map_or(&[], Vec::as_slice),
             None => &self.of_logon,
         }
@@ -105,6 +132,11 @@ fn reversed_route(request: &Message<'_>) -> Vec<u8> {
         }
     }
     route
+}
+
+/// The id under which the rejection of a duplicate ClOrdID finds its route.
+const fn duplicate_of((_, hash): Id) -> Id {
+    (tag::ORD_REJ_REASON, hash)
 }
 
 fn number_id(message: &Message<'_>, tag: u32) -> Option<Id> {

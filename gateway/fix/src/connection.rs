@@ -76,8 +76,8 @@ async fn stopped(gateway: &Gateway) {
 /// Shows the rewriter a received message. A connection of FIX 4.4 gets one with its first sub-id.
 #[inline]
 fn note_route(rewriter: &mut Option<Rewriter>, core: &OrderGuard<'_>, message: &Message<'_>) {
-    if rewriter.is_some()
-        || Rewriter::is_needed_for(message) && dialect::is_for_standard_fix(core, message)
+    if (rewriter.is_some() || Rewriter::is_needed_for(message))
+        && dialect::is_for_standard_fix(core, message)
     {
         rewriter.get_or_insert_with(|| Rewriter::new(Version::Fix44)).note(message);
     }
@@ -97,7 +97,7 @@ struct Task<'a> {
     /// The bytes that were taken from the outbox, and how many of them are written.
     output: Vec<u8>,
     written: usize,
-    /// `None` unless the client speaks FIX 4.2 or sends sub-ids. Fault rules see the messages before it does.
+    /// `None` for most clients of FIX 4.4. Fault rules see the messages before it does.
     rewriter: Option<Rewriter>,
     /// `None` unless fault injection is enabled.
     interceptor: Option<FixInterceptor>,
@@ -331,7 +331,8 @@ impl<'a> Task<'a> {
     fn handle_next_frame(&mut self, core: &mut OrderGuard<'_>) -> Result<bool, EndReason> {
         let (is_sbe, unread) = (self.input.is_sbe(), self.input.unread());
         let version = self.input.version().unwrap_or_default();
-        if version == Version::Fix42 && self.rewriter.is_none() {
+        let has_recorded_time = self.gateway.options.clients_have_recorded_time;
+        if (version == Version::Fix42 || has_recorded_time && !is_sbe) && self.rewriter.is_none() {
             self.rewriter = Some(Rewriter::new(version));
         }
         let held = self.next_intercepted(core);
@@ -478,8 +479,10 @@ impl<'a> Task<'a> {
     fn take_output(&mut self, is_last: bool) -> Forwarded {
         let start = self.output.len();
         let forwarded = self.take_due(is_last);
-        if let Some(rewriter) = &self.rewriter {
-            rewriter.rewrite(&mut self.output, start);
+        if let Some(rewriter) = &mut self.rewriter {
+            let now = || self.gateway.orders(self.placement.order_thread).state.now();
+            let client_time = self.gateway.options.clients_have_recorded_time.then(now);
+            rewriter.rewrite(&mut self.output, start, client_time);
         }
         forwarded
     }

@@ -62,6 +62,7 @@ impl Client {
 pub(crate) const STOP_HEADLINE: &str = "Your connection is about to be closed. Please reconnect.";
 
 /// SendingTime is the machine's time also in a recorded market, because FIX engines compare it with their clock.
+/// The rewriter replaces it for a client whose clock shows the recording's time.
 pub(crate) fn machine_time() -> Stamp {
     Stamp(platform::now_ns())
 }

@@ -3,11 +3,12 @@
 import json
 import sys
 
+import pytest
 from candles import walk, write
 from support.commands import run
 
 BOT = r"""
-import os, socket, time, urllib.request
+import os, socket, sys, time, urllib.request
 
 def run(body):
     headers = {"Authorization": "Bearer " + os.environ["ADMIN_TOKEN"]}
@@ -21,16 +22,20 @@ def ask(number, kind, fields, expected):
     received = b""
     while expected not in received:
         received += connection.recv(4096) or exit(received)
+    # Engines reject a SendingTime that is far from their clock.
+    assert b"\x0152=" + now[:4].encode() in received, received
 
-run(b'{"action": "run", "for": 5400000}')
+is_lockstep = sys.argv[1] == "--lockstep"
+run(b'{"action": "run", "for": 5400000}') if is_lockstep else time.sleep(5400)
 connection = socket.create_connection(tuple(os.environ["FIX_OE"].split(":")), timeout=30)
 ask(1, "A", "98=0|108=0", b"35=A")
 ask(2, "D", "11=a|55=ABCUSDT|54=1|38=1|40=1", b"150=2")
-run(b'{"action": "run", "until": "end"}')
+run(b'{"action": "run", "until": "end"}') if is_lockstep else time.sleep(86400)
 """
 
 
-def test_a_bot_logs_on_without_a_password_and_its_fill_is_counted(binary, tmp_path):
+@pytest.mark.parametrize("mode", ["--lockstep", "--skip-idle"])
+def test_a_bot_logs_on_without_a_password_and_its_fill_is_counted(binary, tmp_path, mode):
     file, result = write(tmp_path / "ABCUSDT_1h.csv", walk(8, 100)), tmp_path / "result.json"
-    run(binary, "backtest", file, "--lockstep", "--json", result, "--", sys.executable, "-c", BOT)
+    run(binary, "backtest", file, mode, "--json", result, "--", sys.executable, "-c", BOT, mode)
     assert json.loads(result.read_text())["fills"] == 1

@@ -127,6 +127,8 @@ fn each_response_returns_the_sub_ids_of_its_request() {
         assert_lacks(&client.expect("11=b|57=BOB"), &[50, 128]);
         client.send("H", "50=BOB|11=a|55=LTCUSDT|54=1");
         client.expect("11=a|57=BOB");
+        client.send("D", &format!("50=BOB|11=a|{RESTING}"));
+        client.expect("11=a|150=8|57=BOB");
         client.send("D", "115=OTHER|11=c");
         client.expect("35=3|128=OTHER");
         client.send("1", "112=ping");
@@ -134,6 +136,21 @@ fn each_response_returns_the_sub_ids_of_its_request() {
         server.trader("demo-b").limit("LTCUSDT", "SELL", "4", "90").ok();
         client.expect("11=a|39=2|57=ANN|128=FUND");
         client.expect("11=b|39=2|57=BOB");
+    }
+}
+
+#[test]
+fn a_cancel_reject_has_the_status_of_the_orders_last_report() {
+    let (_folder, setting) = demo();
+    let server = setting.start();
+    for (version, status) in [(Version::Fix42, "39=4"), (Version::Fix44, "39=C")] {
+        let mut client = session(&server, version);
+        let id = version.as_str();
+        client.send("D", &format!("11={id}|{RESTING}|59=3"));
+        client.expect("150=0");
+        client.expect(status);
+        client.send("F", &format!("11=cancel|41={id}|55=LTCUSDT|54=1"));
+        client.expect(&format!("35=9|{status}"));
     }
 }
 
