@@ -9,7 +9,7 @@ use super::local::IDEMPOTENCY_WINDOW;
 use super::rules::{risk_text, rules_fields};
 use super::source::{ConfigError, Source};
 use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
-use super::{Account, Config, calendar, history, names};
+use super::{Account, Config, calendar, fix_senders, history, names};
 use engine::RULES_VERSION;
 use gateway_core::calendar::Schedule;
 use gateway_core::exchange_info::shape::{
@@ -212,6 +212,8 @@ fn compare(
         planner.at(&Source::Default).commission_asset(is_quote);
     }
     venue.keys.iter().for_each(|it| planner.at(&it.source).key(it));
+    let steps = planner.steps.iter().map(|step| (&step.command, &step.source));
+    planner.conflicts.extend(fix_senders::conflicts(steps, state, sealer));
     // Limits that are only our default are for a new log: an old one has its own.
     let limits = venue.rate_limits.iter().filter(|it| is_new || it.source != Source::Default);
     planner.rate_limits(&limits.collect::<Vec<_>>());
@@ -452,14 +454,8 @@ impl<'p> Planner<'p> {
             None => format!("+ key {key} {shown}"),
             Some(current) => {
                 let holder = self.state.account_name(current.account).unwrap_or_default();
-                let joined = self.sealer.unseal(current.material.as_bytes(), key.as_bytes());
-                let senders = joined.map(|joined| FixSenders::split(joined.as_bytes()).1);
-                let old = key_text(
-                    &holder,
-                    current.kind,
-                    current.permissions,
-                    &senders.unwrap_or_default(),
-                );
+                let senders = fix_senders::stored(key, current.material.as_bytes(), self.sealer);
+                let old = key_text(&holder, current.kind, current.permissions, &senders);
                 match self.is_same_material(key, current, settings) {
                     true if old == shown => return,
                     true => format!("~ key {key}  {old} → {shown}"),

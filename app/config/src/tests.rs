@@ -390,6 +390,7 @@ fn later_layers_win_and_report_their_origin() {
         &flags,
         &|_| unreachable!(),
         crate::Names::OfFile,
+        crate::reader::Shown::All,
     )
     .unwrap();
     assert_eq!(config.local.durability, Durability::Sync);
@@ -555,6 +556,22 @@ fn a_fan_out_is_configured_and_its_login_never_shown() {
         assert!(error.contains("is not allowed; allowed: "), "{wrong}: {error}");
         assert!(!error.contains("hidden"), "{error}");
     }
+}
+
+#[test]
+fn a_fix_sender_can_move_to_another_key_but_not_be_on_two() {
+    let file = |a: &str, b: &str| {
+        let key = |name, senders| {
+            format!(
+                "{{ key = '{name}', kind = 'hmac', secret = 'secret', fix_senders = [{senders}] }}"
+            )
+        };
+        format!("[[account]]\nname = 'carol'\nkey = [{}, {}]", key("a", a), key("b", b))
+    };
+    let exchange = Exchange::started(&file("'DESK'", ""));
+    let error = exchange.plan(&file("'DESK'", "'DESK'")).unwrap_err().to_string();
+    assert!(error.contains("another key also lists the FIX sender DESK"), "{error}");
+    assert!(exchange.plan(&file("", "'DESK'")).is_ok());
 }
 
 #[test]
