@@ -151,7 +151,15 @@ fn stated(
 fn incomplete(mut reading: Columns, row: &[&[u8]]) -> String {
     let missing = Vec::from_iter(reading.missing().into_iter().map(Column::word)).join("`, `");
     let kind = title(Publisher::Unknown, reading.layout);
+    let adjusted_close =
+        reading.position(Column::AdjustedClose).filter(|_| !reading.has(Column::Close));
+    if adjusted_close.is_some() {
+        reading.set(Column::AdjustedClose, None);
+    }
     let others = unused(&reading);
+    if adjusted_close.is_some() {
+        reading.set(Column::Close, adjusted_close);
+    }
     fill(&mut reading, row);
     format!(
         "the header has no column `{missing}`, which {kind} need (other columns: {others}). Add what is missing, \
