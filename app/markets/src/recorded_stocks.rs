@@ -12,7 +12,7 @@ use protocol::date::day_text;
 use recordings::{Recording, SessionFit};
 
 use crate::demo_stocks::CONFIGURATION;
-use crate::trading_hours::{fit_percent, suggest};
+use crate::trading_hours::{OUTSIDE_PERCENT_MAX, fit_percent, suggest};
 
 /// With less of its data inside, a recording has other hours or a wrong time zone. New York's extended hours give 40,
 /// and less with a half day. A market that never closes gives at most 27.
@@ -153,8 +153,10 @@ impl<'a> Stocks<'a> {
                 Vec::from_iter(named).join(", ")
             ));
         }
-        let is_other_exchange = !caveats.is_empty();
         let outside = self.percent(|fit| fit.outside);
+        let is_extended = self.fits.iter().any(|fit| fit.has_extended_hours);
+        let is_other_exchange =
+            !caveats.is_empty() || outside > OUTSIDE_PERCENT_MAX && !is_extended;
         if outside > 0 {
             caveats.push(format!(
                 "{outside} % of the data lies outside the trading hours, and is left out."

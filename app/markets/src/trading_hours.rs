@@ -27,6 +27,8 @@ const KNOWN: [&str; 10] = [
 ];
 /// Hours that fit less well are not suggested.
 const FIT_PERCENT_MIN: u64 = 75;
+/// Nor are hours that leave out more of the candles. A candle of the closing auction is often outside.
+pub(crate) const OUTSIDE_PERCENT_MAX: u64 = 10;
 
 /// Trading days from Monday to Friday, without holidays. An auction precedes each session, and one follows the last.
 #[derive(Debug, Clone, Copy)]
@@ -119,7 +121,7 @@ pub(crate) fn suggest(sample: &[Range<Stamp>], may_be_local: bool) -> Option<Sug
     suggestions.into_iter().rev().max_by_key(|suggestion| suggestion.percent)
 }
 
-/// The share of the time with data or with trading that has both. Of daily and longer candles, it is the share that
+/// The share of the time with data or with trading that has both, or 0 if much is left out. Of daily and longer candles, it is the share that
 /// begins at local midnight or at an open. A mere date says nothing about a zone.
 pub(crate) fn fit_percent(calendar: &TradingCalendar, sample: &[Range<Stamp>]) -> u64 {
     let Some((first, last)) = sample.first().zip(sample.last()) else { return 0 };
@@ -140,6 +142,10 @@ pub(crate) fn fit_percent(calendar: &TradingCalendar, sample: &[Range<Stamp>]) -
     let trading_minutes = |time: &Range<Stamp>| -> u64 {
         calendar.sessions(time.start, time.end).map(|session| length_ns(&session) / MINUTE_NS).sum()
     };
+    let outside = sample.iter().filter(|time| trading_minutes(time) == 0).count();
+    if 100 * outside as u64 > OUTSIDE_PERCENT_MAX * sample.len() as u64 {
+        return 0;
+    }
     let with_both: u64 = sample.iter().map(trading_minutes).sum();
     let with_data: u64 = sample.iter().map(|time| length_ns(time) / MINUTE_NS).sum();
     let with_any =

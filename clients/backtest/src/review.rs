@@ -140,7 +140,7 @@ fn missed_actions(symbols: &[Symbol<'_>], outcome: &Outcome) -> Vec<String> {
             names.push(format!("and {more} more"));
         }
         format!(
-            "The profit lacks {} {quote} from dividends and splits while the bot held shares: {}. Add --adjust to include them.",
+            "The profit lacks {} {quote} from dividends and splits while the bot held shares: {}. Each is valued on its day. Add --adjust to include them.",
             rounded(sum, 2),
             names.join("; ")
         )

@@ -80,8 +80,9 @@ pub(crate) fn find(mut days: Vec<Day>) -> Vec<CorporateAction> {
     days.retain(|day| day.open > 0 && day.close > 0);
     days.sort_by_key(|day| day.first);
     days.dedup_by(|later, earlier| earlier.absorb(later));
-    // A copy of the close says nothing.
-    if days.iter().all(|day| day.adjusted_close == day.close) {
+    // A copy of the close says only that the prices do not show a small split.
+    let is_copy = days.iter().all(|day| day.adjusted_close == day.close);
+    if is_copy {
         days.iter_mut().for_each(|day| day.adjusted_close = 0);
     }
     let has_raw_dividends = has_raw_dividends(&days);
@@ -95,7 +96,7 @@ pub(crate) fn find(mut days: Vec<Day>) -> Vec<CorporateAction> {
             .adjustment()
             .zip(day.adjustment())
             .map(|(before, after)| quotient(before, after));
-        let split = raw_split(before, day, step);
+        let split = raw_split(before, day, if is_copy { Some(ONE) } else { step });
         let shares = split.map_or(ONE, |split| ratio(split, SCALE));
         // What remains of the last close after the dividend.
         let remaining = step.map(|step| times(step, shares));

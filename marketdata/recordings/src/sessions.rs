@@ -17,6 +17,8 @@ use crate::part::UpdateIterator;
 pub const DAILY_NS_MIN: u64 = 22 * HOUR_NS;
 /// No time zone is further ahead of UTC.
 const OFFSET_NS_MAX: u64 = 14 * HOUR_NS;
+/// The last trade of a thin stock may come this long before the close.
+const BEFORE_CLOSE_NS_MAX: u64 = 30 * MINUTE_NS;
 /// The most updates that wait to be sorted.
 const WAITING_MAX: usize = 1_000_000;
 
@@ -79,8 +81,8 @@ impl Sessions {
     /// The end of the closing auction after the data that is played at `last`, if the files cover that whole session.
     pub(crate) fn close_after(&self, last: Stamp, files_end: Stamp) -> Option<Stamp> {
         let session_end = self.calendar.sessions(last, Stamp::NEVER).next()?.end;
-        // The last trade of a session comes a little before its end.
-        let is_covered = files_end.max(last).0 + MINUTE_NS >= session_end.0;
+        let covered_until = files_end.max(last).0 + MILLISECOND_NS;
+        let is_covered = covered_until + BEFORE_CLOSE_NS_MAX >= session_end.0;
         let is_auction = |status| status == InstrumentStatus::ClosingAuction;
         if !is_covered || !self.calendar.status_at(session_end).is_some_and(is_auction) {
             return None;

@@ -66,6 +66,7 @@ def test_what_a_holder_misses_is_named_and_adjust_includes_it(binary, tmp_path, 
         ("Dividends,Stock Splits", around((48, 0, 0), (48, 2, 0), (48, 0, 0))),
         ("Dividends,Stock Splits", around((48.12345, 0, 0), (47, 2, 0), (48.12345, 0, 0))),
         (YAHOO, around((48, 47, 0, 0), (48, 47, 0, 7), (48, 47, 0, 0))),
+        (YAHOO, around((50, 50, 0, 0), (49, 49, 0, 1.03), (50, 50, 0, 0))),
     ],
 )
 def test_adjusted_prices_stay_as_they_are(binary, tmp_path, columns, rows):
@@ -98,6 +99,27 @@ def test_the_next_step_for_another_exchange_works_when_pasted(binary, tmp_path, 
     assert expected in warnings
     [step] = re.findall(r"`(--[^`]*)`", warnings)
     assert hold(binary, path, "--stocks", *FUNDS, *shlex.split(step))[1] == "The bot had no fills."
+
+
+@pytest.mark.parametrize(
+    "zone, minutes",
+    [("America/Mexico_City", range(510, 900, 15)), ("Asia/Singapore", [*range(540, 720, 15), *range(780, 1020, 15)])],
+)
+def test_an_unknown_exchange_is_not_given_hours_that_leave_data_out(binary, tmp_path, zone, minutes):
+    path = write(tmp_path, [(local(day, minute, zone), 50) for day in DAYS for minute in minutes])
+    _, warnings = hold(binary, path, "--stocks", *FUNDS)
+    assert "give its zone and hours" in warnings
+
+
+def test_the_last_day_has_a_closing_auction_although_its_data_ends_a_little_early(binary, tmp_path):
+    times = [local(day, minute, "America/New_York") for day in DAYS[:2] for minute in range(570, 950, 5)]
+    with backtest(binary, write(tmp_path, [(time, 50) for time in times]), "--stocks", *FUNDS) as test:
+        test.run(int(times[-10].timestamp() * 1000))
+        test.signed(
+            "POST", "/api/v3/order", symbol="ACMEUSD", side="SELL", type="MARKET", quantity=100, timeInForce="CLS"
+        )
+        test.run("end")
+        assert test.finish()["fills"] == 1
 
 
 def test_only_a_stock_whose_data_ends_counts_as_delisted(binary, tmp_path):
