@@ -69,7 +69,7 @@ class Clock:
         It yields the open time of the next candle. Candles without data are skipped, so that a bot cannot trade at
         the price from before a gap. The last candle has no next one: it is played, and the iteration ends.
 
-        If a stock is closed at that time, it pauses in the next opening auction, and yields that time.
+        If a stock is closed at that time, it pauses in the opening auction, unless a candle opens with the session.
         """
         length = duration_ms(interval)
         if length == 0:
