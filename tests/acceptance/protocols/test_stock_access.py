@@ -21,8 +21,8 @@ def test_a_name_signs_requests_but_gets_no_listen_key_and_its_removal_ends_both_
 
         listens = [send("POST", f"{base}/api/v3/userDataStream", {"X-MBX-APIKEY": key}).status for key in keys]
         assert (len(env["KEY_A"]), listens, signed_statuses()) == (64, [200, 401], [200, 200])
-        settings = '"alice", kind = "hmac", generate_key = true, generate_secret = true'
-        (tmp_path / "stocks.toml").write_text(SHIPPED.replace(settings, '"alice", remove = true'))
+        settings = '"alice"\nkind = "hmac"\ngenerate_key = true\ngenerate_secret = true'
+        (tmp_path / "stocks.toml").write_text(SHIPPED.replace(settings, '"alice"\nremove = true'))
         exchange.restart()
         assert signed_statuses() == [401, 401]
 
