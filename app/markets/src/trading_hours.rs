@@ -31,8 +31,8 @@ const FIT_PERCENT_MIN: u64 = 75;
 pub(crate) const OUTSIDE_PERCENT_MAX: u64 = 10;
 
 /// Trading days from Monday to Friday, without holidays. An auction precedes each session, and one follows the last.
-#[derive(Debug, Clone, Copy)]
-pub struct TradingHours(pub Schedule);
+#[derive(Debug, Clone)]
+pub struct TradingHours(pub Box<Schedule>);
 
 impl FromStr for TradingHours {
     type Err = String;
@@ -51,7 +51,7 @@ impl FromStr for TradingHours {
         );
         let config = config::parse(&file, "--hours").map_err(|error| error.to_string())?;
         let schedule = config.venue.instruments.first().and_then(|stock| stock.calendar);
-        Ok(TradingHours(schedule.ok_or(EXPECTED)?))
+        Ok(TradingHours(Box::new(schedule.ok_or(EXPECTED)?)))
     }
 }
 

@@ -137,8 +137,8 @@ fn open_files(
     let define = |listings: &[Listing]| instruments::define(listings, &[], markets.futures);
     let mut schedules = Vec::new();
     if !markets.is_shifted() {
-        let usual = match markets.hours {
-            Some(TradingHours(schedule)) => Some(schedule),
+        let usual = match &markets.hours {
+            Some(TradingHours(schedule)) => Some(**schedule),
             None => are_stocks.then(|| recorded_stocks::usual_schedule(config)).transpose()?,
         };
         let defined = define(recording.listings())?;
