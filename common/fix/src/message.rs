@@ -12,7 +12,7 @@ pub struct Field<'a> {
 }
 
 /// The fields of a message in the order received, including header and trailer.
-#[derive(Debug, Clone, Default, Eq)]
+#[derive(Debug, Clone, Eq)]
 pub struct Message<'a> {
     pub fields: Vec<Field<'a>>,
     /// The first malformed field. It is not in `fields`, but those after it are, so that a Reject can name the
@@ -22,17 +22,25 @@ pub struct Message<'a> {
     text: &'a str,
     /// The [`tag_bit`]s that no parsed field has. Half of the tags that are looked up were not sent.
     absent: u64,
+    /// No tag is above this. The tags of a usual order are low, and a high one may share its bit with one of them.
+    tag_max: u32,
 }
 
-/// `text` and `absent` only speed up reading, so they do not count.
+/// The private fields only speed up reading, so they do not count.
 impl PartialEq for Message<'_> {
     fn eq(&self, other: &Self) -> bool {
         self.fields == other.fields && self.error == other.error
     }
 }
 
-/// Enough for an order, so that parsing allocates once.
-const FIELDS_EXPECTED: usize = 24;
+impl Default for Message<'_> {
+    fn default() -> Self {
+        Message::of(Vec::new())
+    }
+}
+
+/// Enough for an order or its report, so that parsing allocates once.
+const FIELDS_EXPECTED: usize = 40;
 
 const fn tag_bit(tag: u32) -> u64 {
     1 << (tag % 64)
@@ -81,7 +89,7 @@ fn separator(bytes: &[u8]) -> Option<usize> {
 
 impl<'a> Message<'a> {
     pub const fn of(fields: Vec<Field<'a>>) -> Message<'a> {
-        Message { fields, error: None, text: "", absent: 0 }
+        Message { fields, error: None, text: "", absent: 0, tag_max: u32::MAX }
     }
 
     /// Splits a complete message, or only a body, into its fields.
@@ -105,7 +113,12 @@ impl<'a> Message<'a> {
             may_be_data = message.fields.last().is_some_and(|last| data_tag(last.tag).is_some());
             rest = rest.get(end + 1..).unwrap_or_default();
         }
-        message.absent = !message.fields.iter().fold(0, |bits, field| bits | tag_bit(field.tag));
+        message.absent = u64::MAX;
+        message.tag_max = 0;
+        for field in &message.fields {
+            message.absent &= !tag_bit(field.tag);
+            message.tag_max |= field.tag;
+        }
         message
     }
 
@@ -142,10 +155,16 @@ impl<'a> Message<'a> {
     /// Returns the first value of a tag.
     #[inline]
     pub fn get(&self, tag: u32) -> Option<&'a [u8]> {
-        if self.absent & tag_bit(tag) != 0 {
+        if self.absent & tag_bit(tag) != 0 || !self.may_have_tags_from(tag) {
             return None;
         }
         self.fields.iter().find(|it| it.tag == tag).map(|it| it.value)
+    }
+
+    /// Returns false only if all tags are lower than this one.
+    #[inline]
+    pub const fn may_have_tags_from(&self, tag: u32) -> bool {
+        tag <= self.tag_max
     }
 
     /// Returns every value of a tag.

@@ -40,22 +40,55 @@ pub(crate) fn order(order: &Order) -> Order {
     }
 }
 
-/// Writes the fields of a message from MsgType on. They may be written in several parts.
-pub(crate) fn write(message: &Message<'_>, part: &[Field<'_>], out: &mut Fields<'_>) {
-    let kind = message.msg_type();
-    let part = part.iter().filter(|field| field.tag <= TAG_MAX);
-    match kind {
-        msg_type::EXECUTION_REPORT => part.for_each(|field| write_of_report(message, field, out)),
-        msg_type::ORDER_MASS_CANCEL_REPORT => part.for_each(|field| write_as_news(field, out)),
-        _ => part.for_each(|field| write_of_other(kind, field, out)),
+/// Translates the fields of one message.
+pub(crate) struct Translator<'a> {
+    message: &'a Message<'a>,
+    kind: Kind,
+}
+
+#[derive(Clone, Copy)]
+enum Kind {
+    /// An execution report, with its OrdStatus (39) in FIX 4.2.
+    Report {
+        status: u8,
+    },
+    MassCancelReport,
+    Other,
+}
+
+impl<'a> Translator<'a> {
+    pub(crate) fn new(message: &'a Message<'a>) -> Translator<'a> {
+        let kind = match message.msg_type() {
+            msg_type::EXECUTION_REPORT => Kind::Report { status: ord_status(message) },
+            msg_type::ORDER_MASS_CANCEL_REPORT => Kind::MassCancelReport,
+            _ => Kind::Other,
+        };
+        Translator { message, kind }
+    }
+
+    /// Writes what replaces a field, which may be nothing. Returns false if the field stays as it is.
+    #[inline]
+    pub(crate) fn replace(&self, field: &Field<'_>, out: &mut Fields<'_>) -> bool {
+        match self.kind {
+            _ if field.tag > TAG_MAX => true,
+            Kind::Report { status } => replace_in_report(self.message, status, field, out),
+            Kind::MassCancelReport => replace_for_news(field, out),
+            Kind::Other => replace_in_other(self.message, field, out),
+        }
     }
 }
 
-fn write_of_report(report: &Message<'_>, &Field { tag, value }: &Field<'_>, out: &mut Fields<'_>) {
+#[inline]
+fn replace_in_report(
+    report: &Message<'_>,
+    status: u8,
+    &Field { tag, value }: &Field<'_>,
+    out: &mut Fields<'_>,
+) -> bool {
     let is_for_close = || report.get(tag::TIME_IN_FORCE) == Some(b"7");
     match (tag, value) {
-        (tag::EXEC_TYPE, &[exec_type]) => write_types(report, exec_type, out),
-        (tag::ORD_STATUS, _) => _ = out.char(tag, ord_status(report)),
+        (tag::EXEC_TYPE, &[exec_type]) => write_types(exec_type, status, out),
+        (tag::ORD_STATUS, &[sent]) if sent != status => _ = out.char(tag, status),
         (tag::ORD_TYPE, b"1") if is_for_close() => _ = out.char(tag, MARKET_ON_CLOSE),
         (tag::ORD_TYPE, b"2") if is_for_close() => _ = out.char(tag, LIMIT_ON_CLOSE),
         (tag::ORD_TYPE, b"J") | (tag::TIME_IN_FORCE, b"7") => {}
@@ -64,13 +97,14 @@ fn write_of_report(report: &Message<'_>, &Field { tag, value }: &Field<'_>, out:
         // Both mean "broker option".
         (tag::ORD_REJ_REASON, _) if is_above(value, 8) => _ = out.char(tag, b'0'),
         (tag::EXEC_RESTATEMENT_REASON, _) if is_above(value, 5) => _ = out.char(tag, b'4'),
-        _ => _ = out.text(tag, value),
+        _ => return false,
     }
+    true
 }
 
 /// Writes ExecTransType and ExecType, and the last fill of a report that is none.
-fn write_types(report: &Message<'_>, exec_type: u8, out: &mut Fields<'_>) {
-    let (transaction, translated) = match (exec_type, ord_status(report)) {
+fn write_types(exec_type: u8, status: u8, out: &mut Fields<'_>) {
+    let (transaction, translated) = match (exec_type, status) {
         (exec_type::ORDER_STATUS, status) => (b'3', status),
         (exec_type::TRADE, FILLED) => (b'0', FILLED),
         (exec_type::TRADE, _) => (b'0', PARTIALLY_FILLED),
@@ -98,7 +132,7 @@ fn ord_status(report: &Message<'_>) -> u8 {
 }
 
 /// A session that began in FIX 4.4 may be resent the report of a mass cancel.
-fn write_as_news(&Field { tag, value }: &Field<'_>, out: &mut Fields<'_>) {
+fn replace_for_news(&Field { tag, .. }: &Field<'_>, out: &mut Fields<'_>) -> bool {
     match tag {
         tag::MSG_TYPE => _ = out.text(tag, msg_type::NEWS),
         // Every such report has one.
@@ -107,21 +141,27 @@ fn write_as_news(&Field { tag, value }: &Field<'_>, out: &mut Fields<'_>) {
             out.text(tag::TEXT, "Only FIX 4.4 has this message.");
         }
         tag::CL_ORD_ID | tag::SYMBOL | tag::TRANSACT_TIME | tag::TEXT => {}
-        _ => _ = out.text(tag, value),
+        _ => return false,
     }
+    true
 }
 
-fn write_of_other(kind: &str, &Field { tag, value }: &Field<'_>, out: &mut Fields<'_>) {
+fn replace_in_other(
+    message: &Message<'_>,
+    &Field { tag, value }: &Field<'_>,
+    out: &mut Fields<'_>,
+) -> bool {
     match tag {
         // "Broker option".
         tag::CXL_REJ_REASON if is_above(value, 3) => _ = out.char(tag, b'2'),
         // "Pre-open" becomes "not available for trading".
         tag::SECURITY_TRADING_STATUS if is_above(value, 20) => _ = out.number(tag, 18),
         tag::SESSION_REJECT_REASON if is_above(value, 11) => {}
-        tag::TEXT if kind == msg_type::SECURITY_STATUS => {}
-        tag::MD_ENTRY_ID if kind == msg_type::MARKET_DATA_SNAPSHOT => {}
-        _ => _ = out.text(tag, value),
+        tag::TEXT if message.msg_type() == msg_type::SECURITY_STATUS => {}
+        tag::MD_ENTRY_ID if message.msg_type() == msg_type::MARKET_DATA_SNAPSHOT => {}
+        _ => return false,
     }
+    true
 }
 
 fn is_above(value: &[u8], highest: u64) -> bool {

@@ -2,21 +2,23 @@
 //! Other connections have no rewriter, and everything before this step is the same for all.
 
 use fix::time::{self, Precision};
-use fix::{Field, Message, Version, frame, tag};
+use fix::{Field, Fields, Message, Version, frame, tag};
 use protocol::Stamp;
 
-use crate::fix_4_2;
+use crate::fix_4_2::Translator;
 use crate::routing::{Routes, has_route};
 
 #[derive(Debug)]
 pub struct Rewriter {
     version: Version,
     routes: Routes,
+    /// A buffer that is reused for what replaces a field.
+    replacement: Vec<u8>,
 }
 
 impl Rewriter {
     pub fn new(version: Version) -> Rewriter {
-        Rewriter { version, routes: Routes::default() }
+        Rewriter { version, routes: Routes::default(), replacement: Vec::new() }
     }
 
     /// Whether the responses to this request need a rewriter, also in FIX 4.4.
@@ -37,11 +39,7 @@ impl Rewriter {
         let mut rest = messages.as_slice();
         while let Ok(Some(length)) = frame::next(rest, usize::MAX) {
             let (message, following) = rest.split_at(length);
-            let message = Message::parse(message);
-            match client_time {
-                Some(now) => self.write_sent_at(&message, now, output),
-                None => self.write(&message, &message.fields, output),
-            }
+            self.write(message, client_time, output);
             rest = following;
         }
         // A fault rule may have cut the last message.
@@ -52,38 +50,52 @@ impl Rewriter {
         output.extend_from_slice(rest);
     }
 
-    /// Engines reject a SendingTime that is far from their clock, and an OrigSendingTime after it.
-    fn write_sent_at(&mut self, message: &Message<'_>, now: Stamp, output: &mut Vec<u8>) {
-        let mut text = Vec::new();
-        time::write(now, Precision::Microseconds, &mut text);
-        let fields = Vec::from_iter(message.fields.iter().map(|&Field { tag, value }| {
-            let now = text.get(..value.len()).unwrap_or(&text);
-            match tag {
-                tag::SENDING_TIME => Field { tag, value: now },
-                tag::ORIG_SENDING_TIME => Field { tag, value: value.min(now) },
-                _ => Field { tag, value },
-            }
-        }));
-        self.write(message, &fields, output);
-    }
-
-    fn write(&mut self, message: &Message<'_>, fields: &[Field<'_>], output: &mut Vec<u8>) {
-        let [_begin_string, _body_length, fields @ .., _check_sum] = fields else {
+    /// Most fields stay as they are, so it copies the bytes between those that change.
+    fn write(&mut self, bytes: &[u8], client_time: Option<Stamp>, output: &mut Vec<u8>) {
+        let message = Message::parse(bytes);
+        let [_begin_string, body_length, fields @ .., _check_sum] = message.fields.as_slice()
+        else {
             return;
         };
-        // The route belongs in the header, and so does MsgSeqNum.
-        let number = fields.iter().position(|field| field.tag == tag::MSG_SEQ_NUM);
-        let (before, after) = fields.split_at(number.unwrap_or(0));
+        let end_of =
+            |field: &Field<'_>| field.value.as_ptr_range().end.addr() - bytes.as_ptr().addr() + 1;
+        let route = self.routes.of(&message);
+        let translator = (self.version == Version::Fix42).then(|| Translator::new(&message));
+        let replacement = &mut Fields(&mut self.replacement);
         fix::write_message(self.version, output, |out| {
-            for (part, added) in [(before, self.routes.of(message)), (after, &[][..])] {
-                match self.version {
-                    Version::Fix42 => fix_4_2::write(message, part, out),
-                    Version::Fix44 => {
-                        part.iter().for_each(|field| _ = out.text(field.tag, field.value));
+            let mut unchanged = end_of(body_length)..end_of(body_length);
+            for field in fields {
+                let is_replaced = match (field.tag, client_time) {
+                    // The route belongs in the header, and so does MsgSeqNum.
+                    (tag::MSG_SEQ_NUM, _) if !route.is_empty() => {
+                        replacement.0.extend_from_slice(route);
+                        replacement.text(field.tag, field.value);
+                        true
                     }
+                    (tag::SENDING_TIME | tag::ORIG_SENDING_TIME, Some(now)) => {
+                        write_sending_time(field, now, replacement);
+                        true
+                    }
+                    _ => translator
+                        .as_ref()
+                        .is_some_and(|translator| translator.replace(field, replacement)),
+                };
+                if is_replaced {
+                    out.0.extend_from_slice(&bytes[unchanged.clone()]);
+                    out.0.append(replacement.0);
+                    unchanged.start = end_of(field);
                 }
-                out.0.extend_from_slice(added);
+                unchanged.end = end_of(field);
             }
+            out.0.extend_from_slice(&bytes[unchanged]);
         });
     }
+}
+
+/// Engines reject a SendingTime that is far from their clock, and an OrigSendingTime after it.
+fn write_sending_time(&Field { tag, value }: &Field<'_>, now: Stamp, out: &mut Fields<'_>) {
+    let mut text = Vec::new();
+    time::write(now, Precision::Microseconds, &mut text);
+    text.truncate(value.len());
+    out.text(tag, if tag == tag::SENDING_TIME { &text } else { value.min(&text) });
 }

@@ -12,6 +12,7 @@ use protocol::Quantity;
 use crate::rejection::Rejection;
 
 const SECURITY_ID: u32 = 48;
+const SETTL_TYPE: u32 = 63;
 const ALLOC_ACCOUNT: u32 = 79;
 const ALLOC_QTY: u32 = 80;
 const MIN_QTY: u32 = 110;
@@ -32,7 +33,7 @@ fn of_instrument(message: &Message<'_>, tag: u32, value: &[u8]) -> Option<&'stat
     let is_among = |codes: &str| codes.split(' ').any(|code| code.as_bytes() == value);
     Some(match tag {
         // When and if issued.
-        63 if value == b"7" => "SettlType",
+        SETTL_TYPE if value == b"7" => "SettlType",
         65 => "SymbolSfx",
         SECURITY_TYPE if value != b"CS" && is_among(OTHER_SECURITY_TYPES) => "SecurityType",
         200 => "MaturityMonthYear",
@@ -132,6 +133,9 @@ fn check(
     name_of: impl Fn(&Message<'_>, u32, &[u8]) -> Option<&'static str>,
 ) -> Result<(), Rejection> {
     // The tags of a usual order end with TransactTime, which saves a search.
+    if !message.may_have_tags_from(SETTL_TYPE + 1) && message.get(SETTL_TYPE).is_none() {
+        return Ok(());
+    }
     for field in message.fields.iter().filter(|field| field.tag > tag::TRANSACT_TIME) {
         if let Some(name) = name_of(message, field.tag, field.value)
             && !is_unused(field.value)
