@@ -41,6 +41,8 @@ class Session(MessageLog):
         self.connector.logout()
         self.take("Logout")
         self.connector.disconnect()
+        # Its thread could still read from the closed socket's descriptor, which the next opened file gets.
+        until(lambda: not self.connector.receive_thread.is_alive(), "the connector's thread to end")
         assert [int(message["MsgSeqNum"]) for message in self.messages] == list(range(1, len(self.messages) + 1))
         validate(self.messages, self.port)
 
