@@ -37,7 +37,7 @@ const LOCAL_SETTINGS: &[(&str, &str)] = &[
 const LOCAL_FLAGS: &str =
     "config pin low-latency data set listen ready-file ready-after with-parent";
 const FLAGS_OF_RECORDINGS: &str = "market funding-rate timezone interval date-order table mark spread slippage depth speed \
-                                   from to loop now lockstep own-clock";
+                                   from to loop now lockstep own-clock adjust hours";
 /// Together these have every compared flag, in the form that `flags` returns.
 const COMMAND_LINES: [&str; 2] = [
     "--demo --stocks --no-bots --fee-in-bnb --hedge-mode --intraday --seed 8 --scenario slow --latency 30ms --fee 0.0002,0.0005 \
