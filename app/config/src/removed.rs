@@ -1,6 +1,7 @@
 //! Settings that are in force although the configuration no longer has them. A start leaves them alone, and names them.
 //!
-//! What the admin API can set counts only if the log records that the file once had it. Only the file sets the rest.
+//! Some settings can also come from the admin API. Such a setting is named only if the log shows that it came from the
+//! file. All others can come only from the file, so they are always named.
 
 use std::collections::{BTreeMap, BTreeSet};
 

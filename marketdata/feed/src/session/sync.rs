@@ -416,15 +416,12 @@ impl SyncContext<'_> {
         source.counts.absent += absent;
         source.counts.crossed += u64::from(crossed.is_some());
         source.counts.checksums += u64::from(depth.checksum.is_some());
-        match widened {
-            true => {
-                self.connection.define(source, sink);
-                self.publish_book(source, depth, parsed, sink);
-            }
-            false => {
-                self.publish_changes(source, sink);
-                self.commit(source, depth, parsed, sink);
-            }
+        if widened {
+            self.connection.define(source, sink);
+            self.publish_book(source, depth, parsed, sink);
+        } else {
+            self.publish_changes(source, sink);
+            self.commit(source, depth, parsed, sink);
         }
         let was_dead = source.idle.is_dead;
         source.record_update(

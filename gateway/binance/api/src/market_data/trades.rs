@@ -48,7 +48,8 @@ pub fn trades_of(
     }
     let page = Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..any(limit) };
     let kept_from = kept_from(views, first);
-    let (symbol, moment) = (instrument.definition.symbol, point_after(views, kept_from));
+    let symbol = instrument.definition.symbol;
+    let moment = point_after(views, kept_from);
     HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.trades(symbol, &page.up_to(kept_from))?;
@@ -123,7 +124,8 @@ pub fn aggregates_of(
         limit,
     };
     let kept_from = kept_from(views, first);
-    let (symbol, moment) = (instrument.definition.symbol, point_after(views, kept_from));
+    let symbol = instrument.definition.symbol;
+    let moment = point_after(views, kept_from);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.aggregate_trades(symbol, &page.up_to(kept_from))?;
