@@ -11,7 +11,7 @@ use super::reader::{Item, Result, Section};
 use super::source::{ConfigError, Source};
 
 const ALLOWED: &str =
-    "for an HMAC key, fix_senders = [\"DESK\"], and optionally fix_addresses = [\"10.0.0.0/8\"]";
+    "for an HMAC key, fix_senders = [\"CLIENT1\"], and optionally fix_addresses = [\"10.0.0.0/8\"]";
 
 pub(crate) fn read(section: &mut Section<'_, '_>, kind: KeyKind) -> Result<FixSenders> {
     let comp_ids = texts(section.take("fix_senders"))?;

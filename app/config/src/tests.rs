@@ -568,10 +568,10 @@ fn a_fix_sender_can_move_to_another_key_but_not_be_on_two() {
         };
         format!("[[account]]\nname = 'carol'\nkey = [{}, {}]", key("a", a), key("b", b))
     };
-    let exchange = Exchange::started(&file("'DESK'", ""));
-    let error = exchange.plan(&file("'DESK'", "'DESK'")).unwrap_err().to_string();
-    assert!(error.contains("another key also lists the FIX sender DESK"), "{error}");
-    assert!(exchange.plan(&file("", "'DESK'")).is_ok());
+    let exchange = Exchange::started(&file("'CLIENT1'", ""));
+    let error = exchange.plan(&file("'CLIENT1'", "'CLIENT1'")).unwrap_err().to_string();
+    assert!(error.contains("another key also lists the FIX sender CLIENT1"), "{error}");
+    assert!(exchange.plan(&file("", "'CLIENT1'")).is_ok());
 }
 
 #[test]
