@@ -91,7 +91,7 @@ fn order(open: &OpenOrder) -> Order {
     order
 }
 
-/// The venue, the balances and the positions.
+/// The venue, the balances, the loans and the positions.
 pub(crate) fn describe(engine: &Engine, state: &VenueState) -> Vec<Event> {
     let mut events = Vec::new();
     engine.describe(&mut events);
@@ -104,6 +104,7 @@ pub(crate) fn describe(engine: &Engine, state: &VenueState) -> Vec<Event> {
             }
         }
     }
+    engine.describe_loans(&mut events);
     engine.describe_positions(&mut events);
     events
 }

@@ -12,6 +12,7 @@ use crate::order_manager::lists::{OrderList, OrderLists};
 use crate::order_manager::orders::{Orders, Owner};
 use crate::order_manager::risk::day_of;
 use crate::queries::{OpenOrder, OrderBook};
+use crate::short_sales::state::ShortSales;
 use crate::venue::reference_data::Venue;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -135,6 +136,7 @@ pub struct Engine {
     pub(crate) orders: Orders,
     pub(crate) lists: OrderLists,
     pub(crate) futures: Futures,
+    pub(crate) short_sales: ShortSales,
     pub(crate) closed_client_ids: ClosedClientIds,
     pub(crate) last_order: OrderId,
     pub(crate) last_list: OrderListId,
@@ -301,6 +303,7 @@ impl Engine {
             cold_path();
             out.emit(CommandRefused { part: CommandPart::Whole, reason });
         }
+        self.repay_loans(out);
         out.append(CommandAnswered { sequence: self.sequence });
         let is_tick = header.kind == Tick::KIND && result.is_ok() && !self.is_fenced();
         if is_tick {
@@ -315,6 +318,9 @@ impl Engine {
         } else if !self.traded.is_empty() {
             self.run_consequences(before, out);
         }
+        if !header.is_order && result.is_ok() && !self.is_fenced() {
+            self.enforce_margins(header.kind, before, out);
+        }
         debug_assert!(self.filled_lists.is_empty(), "lists were filled and do not go on");
         if self.sequence.0.is_multiple_of(COMMANDS_PER_SLICE) {
             self.hash_state(out);
@@ -328,6 +334,7 @@ impl Engine {
         if self.has_due_orders() {
             self.run_triggers(before, out);
         }
+        self.repay_loans(out);
         assert!(self.traded.is_empty(), "nobody looked at the trades of command {}", self.sequence);
     }
 
@@ -449,6 +456,18 @@ impl Engine {
             Command::CancelReplaceWithDetails(replace) => {
                 self.cancel_replace(&replace.plain, Some(&replace.details), out)
             }
+            Command::SetMarginRates(_)
+            | Command::SetLendingTerms(_)
+            | Command::RecallShares(_)
+            | Command::SetLoan(_)
+                if self.rules < rules::RULES_SHORT_SALES =>
+            {
+                Err(RejectReason::UnknownRules)
+            }
+            Command::SetMarginRates(set) => self.set_margin_rates(set, out),
+            Command::SetLendingTerms(set) => self.set_lending_terms(set, out),
+            Command::RecallShares(recall) => self.recall_shares(recall, out),
+            Command::SetLoan(set) => self.set_loan(set, out),
             Command::SetIdempotencyWindow(set) => self.set_idempotency_window(set, out),
             Command::NewOrderWithTerms(new) => self.new_order_with_terms(new, out),
             Command::NewOrderList(new) => self.new_order_list(new, out),

@@ -46,7 +46,7 @@ impl Instrument {
 
     /// Whether its symbol is that of one asset, and not of a pair.
     pub fn is_stock(&self) -> bool {
-        self.definition.symbol.as_str() == self.definition.base.as_str()
+        self.definition.is_stock()
     }
 
     /// A spot symbol that has only its definition.

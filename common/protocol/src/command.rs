@@ -12,6 +12,7 @@ use crate::mirror::{MoveClock, SetMirror, SetSourcePosition, UpdateMirror, Withd
 use crate::number::{Amount, Price, Quantity};
 use crate::price_model::SetPriceModel;
 pub use crate::request::{AccountName, ClientOrderId, CustomerAccount, OrderDetails, OrderRequest};
+use crate::short_sales::{RecallShares, SetLendingTerms, SetLoan, SetMarginRates};
 use crate::synthetic::{PlayTrades, SkipTradeIds};
 use crate::text::{Bytes, Text};
 use crate::trading_day::{EndTradingDay, LiftHalt, SetLastClose, SetPhase, SetTradingDays};
@@ -31,7 +32,10 @@ pub mod account_permission {
     pub const TRADE: u8 = 1 << 0;
     pub const DEPOSIT: u8 = 1 << 1;
     pub const WITHDRAW: u8 = 1 << 2;
+    /// The default.
     pub const ALL: u8 = TRADE | DEPOSIT | WITHDRAW;
+    /// It borrows the shares that a sale of a stock lacks.
+    pub const SHORT_SALES: u8 = 1 << 3;
 }
 
 /// API key permissions: bits of [`AddKey::permissions`].
@@ -689,6 +693,10 @@ record_sum! {
         CancelProtectedOrders,
         SetLastClose,
         ModifyOrderWithDetails in boxed,
+        SetMarginRates,
+        SetLendingTerms,
+        RecallShares,
+        SetLoan,
     }
 }
 
@@ -733,7 +741,7 @@ envelope_accessors! {
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
     DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition
     Fence Promote SetTradingCalendar SetCommissionAsset EndTradingDay SetPhase LiftHalt
-    CancelProtectedOrders SetLastClose;
+    CancelProtectedOrders SetLastClose SetMarginRates SetLendingTerms RecallShares SetLoan;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
     SetTradingDays NewOrderWithDetails CancelReplaceWithDetails TimedFixLogon
     ModifyOrderWithDetails

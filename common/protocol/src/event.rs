@@ -15,6 +15,10 @@ use crate::number::{Amount, LevelQuantity, Price, Quantity};
 use crate::price_model::PriceModelSet;
 use crate::record::Record;
 use crate::reject::RejectReason;
+use crate::short_sales::{
+    BorrowFeeCharged, BuyInEnded, BuyInSet, LendingTermsSet, LoanChanged, MarginCalled,
+    MarginRatesSet,
+};
 use crate::synthetic::{SourceTrade, SourceTraded, SyntheticBookSet, TradeIdsSkipped};
 use crate::text::Bytes;
 use crate::trading_day::{EndTradingDay, SetLastClose, SetPhase, TradingDayEnded, TradingDaySet};
@@ -703,6 +707,13 @@ record_sum! {
         TradingDayEnded,
         OrderDetailsSet,
         OrderDetailsChanged,
+        MarginRatesSet,
+        LendingTermsSet,
+        LoanChanged,
+        BorrowFeeCharged,
+        MarginCalled,
+        BuyInSet,
+        BuyInEnded,
     }
 }
 

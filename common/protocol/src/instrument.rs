@@ -236,6 +236,11 @@ part! {
 }
 
 impl InstrumentDefinition {
+    /// A stock's symbol is the name of its shares, where a pair's names both assets.
+    pub fn is_stock(&self) -> bool {
+        self.symbol.as_str() == self.base.as_str()
+    }
+
     /// Everything allowed, nothing filtered: the base that tests and tools start from.
     pub fn open(symbol: Symbol, base: AssetName, quote: AssetName) -> InstrumentDefinition {
         InstrumentDefinition {

@@ -37,6 +37,7 @@ pub mod reject;
 mod request;
 pub mod rules;
 pub mod saved;
+pub mod short_sales;
 pub mod synthetic;
 pub mod text;
 mod text_enum;

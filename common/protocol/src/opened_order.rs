@@ -112,7 +112,14 @@ impl Event {
             | Event::TradingDaySet(_)
             | Event::TradingDayEnded(_)
             | Event::OrderDetailsSet(_)
-            | Event::OrderDetailsChanged(_) => None,
+            | Event::OrderDetailsChanged(_)
+            | Event::MarginRatesSet(_)
+            | Event::LendingTermsSet(_)
+            | Event::LoanChanged(_)
+            | Event::BorrowFeeCharged(_)
+            | Event::MarginCalled(_)
+            | Event::BuyInSet(_)
+            | Event::BuyInEnded(_) => None,
         }
     }
 }

@@ -138,5 +138,12 @@ words! {
         + NoClosingAuction = "no closing auction is left in this trading day",
         + NotInAuction = "an auction does not accept this order type or time in force",
         + DailyPriceLimit = "the price is outside of the daily price limit",
+        // Version 21 (docs/internals/rules-short-sales.md).
+        + InitialMargin = "the equity would not cover the initial margin",
+        + NotBorrowable = "the shares that the sale lacks cannot be borrowed",
+        + NotAStock = "the instrument is no stock",
+        + HasLoan = "the account has borrowed shares or cash",
+        + NoLoan = "nothing is borrowed",
+        + NoShortSales = "the account may not sell short",
     }
 }

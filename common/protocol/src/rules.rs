@@ -74,6 +74,9 @@ pub const RULES_SESSION_PRICES: u32 = 21;
 /// a key can include FIX senders.
 pub const RULES_FIX_CLIENTS: u32 = 21;
 
+/// From this version on, an account can sell stocks short (docs/internals/rules-short-sales.md).
+pub const RULES_SHORT_SALES: u32 = 21;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

@@ -239,6 +239,8 @@ words! {
         + Deleveraging = "its position is auto-deleveraged",
         + EndOfDay = "the trading day ended",
         + EndOfAuction = "its auction ended",
+        + MarginCall = "its account is below the maintenance margin",
+        + Recall = "the borrowed shares are recalled",
     }
 }
 

@@ -26,6 +26,7 @@ pub(crate) const ACCOUNT_PERMISSIONS: &[(u32, &str)] = &[
     (account_permission::TRADE as u32, "trade"),
     (account_permission::DEPOSIT as u32, "deposit"),
     (account_permission::WITHDRAW as u32, "withdraw"),
+    (account_permission::SHORT_SALES as u32, "short"),
 ];
 pub(crate) const KEY_PERMISSIONS: &[(u32, &str)] = &[
     (key_permission::TRADE as u32, "trade"),

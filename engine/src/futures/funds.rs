@@ -41,9 +41,12 @@ impl Engine {
     /// What may leave an account's balance of any asset.
     pub(crate) fn withdrawable(&self, account: AccountId, asset: AssetId) -> Amount {
         let Some(row) = self.ledger.find(account, asset) else { return Amount::ZERO };
-        match self.futures.is_wallet(asset) && !self.futures.account(account).is_house {
-            true => self.wallet_margin(row).withdrawable(),
-            false => self.ledger.entry(row).balance.free,
+        if self.futures.is_wallet(asset) && !self.futures.account(account).is_house {
+            self.wallet_margin(row).withdrawable()
+        } else if self.may_sell_short(account) {
+            self.withdrawable_beside_loans(self.ledger.entry(row))
+        } else {
+            self.ledger.entry(row).balance.free
         }
     }
 
@@ -78,6 +81,7 @@ impl Engine {
         for (asset, amount) in [(from, -amount), (to, amount)] {
             let row = self.ledger.row(account, asset);
             self.credit(row, amount, out);
+            self.track_stock(account, asset);
         }
         Ok(())
     }

@@ -48,7 +48,7 @@ impl Engine {
         self.futures.holdings.iter().try_for_each(|holding| self.check_holding(holding))?;
         let is_user_wallet =
             |it: &Entry| it.account != AccountId::VENUE && self.futures.is_wallet(it.asset);
-        for Entry { account, asset, balance } in
+        for Entry { account, asset, balance, .. } in
             self.ledger.sorted().into_iter().filter(is_user_wallet)
         {
             let wallet = self.ledger.find(account, asset).expect("it is an entry");

@@ -20,6 +20,7 @@ use protocol::calendar::TradingCalendar;
 use protocol::command::TradingRules;
 use protocol::event::{BookChanged, SyntheticHistorySet};
 use protocol::price_model::PriceModelSet;
+use protocol::short_sales::LendingTerms;
 use protocol::trading_day::{TradingDay, TradingDaySet};
 use protocol::*;
 
@@ -65,6 +66,8 @@ pub(crate) struct Market {
     pub(crate) mirror: Option<Box<MirroredMarket>>,
     /// Set if the instrument is a futures contract.
     pub(crate) contract: Option<Box<Contract>>,
+    is_stock: bool,
+    pub(crate) lending: LendingTerms,
     pub(crate) trading_rules: TradingRules,
     pub(crate) buckets: Buckets,
     pub(crate) calendar: Option<Box<TradingCalendar>>,
@@ -113,6 +116,8 @@ impl Market {
             collection: None,
             mirror: None,
             contract: None,
+            is_stock: definition.is_stock(),
+            lending: LendingTerms::default(),
             trading_rules: TradingRules::default(),
             buckets: Buckets::default(),
             calendar: None,
@@ -130,6 +135,11 @@ impl Market {
 
     pub(crate) fn definition(&self) -> &InstrumentDefinition {
         &self.definition
+    }
+
+    #[inline]
+    pub(crate) fn is_stock(&self) -> bool {
+        self.is_stock && self.contract.is_none()
     }
 
     #[inline]
@@ -223,8 +233,8 @@ impl Market {
 
     /// Price of the latest trade; before any, the reference price, if there is one.
     pub(crate) fn last_price(&self) -> Option<Price> {
-        let reference = self.definition.reference_price;
-        self.last_trade.or(Some(reference).filter(|price| !price.is_zero()))
+        let reference = || Some(self.definition.reference_price).filter(|price| !price.is_zero());
+        self.last_trade.or_else(reference)
     }
 
     /// The average that filters use (docs/internals/rules.md §9).

@@ -276,6 +276,7 @@ impl Engine {
             }
             self.refresh(instrument, out);
         }
+        self.end_utc_lending_days(before, out);
         self.pass_futures_time(before, out);
     }
 

@@ -13,10 +13,12 @@ use crate::order_manager::filters::{check_iceberg_parts, check_lots, check_price
 use crate::order_manager::lists::OrderList;
 use crate::order_manager::orders::Owner;
 use crate::order_manager::table::NONE;
+use crate::short_sales::margin::PlannedOrder;
 use core::hint::cold_path;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{filter, flag};
+use protocol::short_sales::own_price;
 use protocol::*;
 
 /// A quantity change whose events have not been emitted yet.
@@ -43,6 +45,8 @@ pub(super) struct Replacement {
     /// The new hold, and its increase over the current one.
     needed: Amount,
     more: Amount,
+    /// What the account borrows before the change.
+    pub(super) loan: Amount,
     /// It will trade.
     takes: bool,
 }
@@ -317,6 +321,8 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> CheckResult {
         let replacement = self.check_replace::<IS_PLAIN>(index, replace)?;
+        let side = self.orders.get(index).side;
+        self.lend_for_order(replace.account, replace.instrument, side, replacement.loan, out);
         self.move_order::<IS_PLAIN>(index, replacement, out);
         Ok(())
     }
@@ -326,7 +332,7 @@ impl Engine {
     pub(super) fn move_order<const IS_PLAIN: bool>(
         &mut self,
         index: OrderIndex,
-        Replacement { price, quantity, total, needed, more, takes }: Replacement,
+        Replacement { price, quantity, total, needed, more, takes, .. }: Replacement,
         out: &mut EventBuffer,
     ) {
         let Order { id: order, account, instrument, side, paying, remaining, .. } =
@@ -405,7 +411,7 @@ impl Engine {
         let held = extra.map_or(cost(order.side, order.price, order.remaining), |extra| extra.held);
         let takes = market.is_reached_by(order.side, price) && !market.is_collecting();
         self.check_replacement(
-            order,
+            index,
             held,
             (price, quantity, Quantity(consumed.0 + quantity.0)),
             takes,
@@ -416,21 +422,50 @@ impl Engine {
     #[inline(always)]
     pub(super) fn check_replacement(
         &self,
-        order: &Order,
+        index: OrderIndex,
         held: Amount,
         (price, quantity, total): (Price, Quantity, Quantity),
         takes: bool,
     ) -> Result<Replacement, RejectReason> {
+        let order = self.orders.get(index);
         let reserved_rate = self.orders.reserved_rate(order);
         let needed = with_commission(cost(order.side, price, quantity), reserved_rate);
         let more = needed - held;
-        let free = self.ledger.entry(order.paying).balance.free;
-        require(free >= more, RejectReason::InsufficientBalance)?;
+        let mut loan = Amount::ZERO;
+        if self.may_sell_short(order.account) {
+            loan = self.check_replacement_loan(index, price, quantity, more)?;
+        } else {
+            let free = self.ledger.entry(order.paying).balance.free;
+            require(free >= more, RejectReason::InsufficientBalance)?;
+        }
         require(
             !takes || order.kind != OrderKind::LimitMaker,
             RejectReason::WouldMatchImmediately,
         )?;
-        Ok(Replacement { price, quantity, total, needed, more, takes })
+        Ok(Replacement { price, quantity, total, needed, more, loan, takes })
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn check_replacement_loan(
+        &self,
+        index: OrderIndex,
+        price: Price,
+        quantity: Quantity,
+        more: Amount,
+    ) -> Result<Amount, RejectReason> {
+        let Order { account, instrument, side, kind, .. } = *self.orders.get(index);
+        let order = PlannedOrder {
+            account,
+            side,
+            price: own_price(kind, price, self.orders.cold(index).stop_price),
+            quantity,
+            is_immediate: false,
+            needs_margin: true,
+            replaces: index,
+        };
+        let market = self.venue.market(instrument).expect("the order's instrument exists");
+        self.check_loan(&order, more, market)
     }
 
     /// Rejects the replace of a pegged order, of one on a contract, or of one that belongs to an open list.

@@ -2,12 +2,12 @@
 
 use crate::engine::{CheckResult, Engine, RULES_VALUE, require};
 use crate::matching::market::Market;
-use crate::matching::plan::{FittedQuantity, Remaining};
+use crate::matching::plan::Remaining;
 use crate::matching::reference::{is_outside, times};
-use crate::matching::slab::{cost, with_commission};
 use crate::order_manager::closed_client_ids::ClientIdKey;
 use crate::order_manager::draft::Draft;
 use crate::order_manager::filters::{BEYOND_GRIDS, check_lots, exceeds, has_value};
+use crate::order_manager::funds::Funds;
 use crate::order_manager::orders::Owner;
 use crate::order_manager::risk::ApplicableLimits;
 use crate::trading_days::orders::{check_phase, check_time_in_force};
@@ -24,10 +24,7 @@ pub(crate) struct CheckedOrder {
     /// `None` if the account never had an order on the instrument.
     pub(crate) owner: Option<u32>,
     pub(crate) client_id_hash: u32,
-    /// The amount that the order will hold.
-    pub(crate) hold: Amount,
-    /// The base quantity of an order by quote quantity.
-    pub(crate) fitted: FittedQuantity,
+    pub(crate) funds: Funds,
 }
 
 impl Engine {
@@ -124,7 +121,7 @@ impl Engine {
 
     /// Sets the upper price that a market buy needs in an auction (§11).
     #[inline]
-    fn limit_market_price(&self, draft: &mut Draft<'_>, market: &Market) -> CheckResult {
+    pub(crate) fn limit_market_price(&self, draft: &mut Draft<'_>, market: &Market) -> CheckResult {
         if draft.is_market_in_auction(market.rules.status) && draft.request.side == Side::Buy {
             let daily = self.highest_price_of_day(market);
             let upper = market.upper_price(draft.request.time_in_force, daily, self.now);
@@ -160,9 +157,9 @@ impl Engine {
         if self.closed_client_ids.is_enabled() {
             self.check_closed(Owner::of(new), &new.client_order_id, false)?;
         }
-        let (hold, fitted) = self.check_funds(draft, owner, market)?;
+        let funds = self.check_funds(draft, owner, market)?;
         self.check_triggers(draft, market)?;
-        Ok(CheckedOrder { owner, client_id_hash, hold, fitted })
+        Ok(CheckedOrder { owner, client_id_hash, funds })
     }
 
     /// Checks that the client order id is not in use (§3.14).
@@ -279,84 +276,6 @@ impl Engine {
         let last = market.last_price().filter(|_| limits.collar != 0);
         let is_out = |price| last.is_some_and(|last| is_outside(price, last, limits.collar));
         require(!draft.prices().any(is_out), RejectReason::PriceCollar)
-    }
-
-    /// Returns the funds that an order needs (§3.15). Not for market orders outside an auction.
-    #[inline(always)]
-    pub(crate) fn need_of(&self, draft: &Draft<'_>) -> Amount {
-        let OrderRequest { kind, side, quantity, .. } = *draft.request;
-        if kind.is_limit() || kind == OrderKind::Market || side == Side::Sell {
-            with_commission(cost(side, draft.price, quantity), draft.reserved_rate)
-        } else {
-            Amount::ZERO
-        }
-    }
-
-    /// Checks the account's free balance (§3.15).
-    #[inline(always)]
-    pub(crate) fn check_funds(
-        &self,
-        draft: &Draft<'_>,
-        owner: Option<u32>,
-        market: &Market,
-    ) -> Result<(Amount, FittedQuantity), RejectReason> {
-        let new = draft.request;
-        let row = match owner {
-            Some(owner) => Some(self.orders.owned(owner).paying(new.side)),
-            None => self.ledger.find(new.account, market.paying_asset(new.side)),
-        };
-        let free = row.map_or(Amount::ZERO, |row| self.ledger.entry(row).balance.free);
-        assert!(free >= Amount::ZERO, "an account owes");
-        if new.kind == OrderKind::Market && !draft.is_market_in_auction(market.rules.status) {
-            let fitted = self.check_market_funds(new, draft.reserved_rate, market, free)?;
-            return Ok((Amount::ZERO, fitted));
-        }
-        let needed = self.need_of(draft);
-        require(free >= needed, RejectReason::InsufficientBalance)?;
-        // The order holds exactly the funds that it needs.
-        Ok((needed, FittedQuantity::NONE))
-    }
-
-    #[cold]
-    fn check_market_funds(
-        &self,
-        new: &OrderRequest,
-        reserved_rate: Option<u32>,
-        market: &Market,
-        free: Amount,
-    ) -> Result<FittedQuantity, RejectReason> {
-        let quantity = Amount::from(new.quantity);
-        let plan = || self.plan(new, Remaining::of_request(new, market));
-        if new.quantity_unit == QuantityUnit::Base {
-            let best = market.best_price(new.side.opposite());
-            self.check_value(best.into_iter(), new.quantity, Quantity::ZERO)?;
-        }
-        let checked = match (new.quantity_unit, new.side) {
-            (QuantityUnit::Base, Side::Sell) => {
-                require(free >= quantity, RejectReason::InsufficientBalance)
-            }
-            (QuantityUnit::Base, Side::Buy) => {
-                let pays = with_commission(plan().pays, reserved_rate);
-                require(free >= pays, RejectReason::InsufficientBalance)
-            }
-            (QuantityUnit::Quote, side) if self.rules >= RULES_VALUE => {
-                let affords =
-                    side == Side::Sell || free >= with_commission(quantity, reserved_rate);
-                require(affords, RejectReason::InsufficientBalance)?;
-                let (fitted, sold) = self.fit(new, market)?;
-                let has = side == Side::Buy || free >= sold;
-                return require(has, RejectReason::InsufficientBalance).map(|()| fitted);
-            }
-            (QuantityUnit::Quote, side) => {
-                let affords = side == Side::Sell || free >= quantity;
-                require(affords, RejectReason::InsufficientBalance)?;
-                let plan = plan();
-                require(!plan.not_one_step, RejectReason::LotSize)?;
-                let has = side == Side::Buy || free >= plan.sells;
-                require(has, RejectReason::InsufficientBalance)
-            }
-        };
-        checked.map(|()| FittedQuantity::NONE)
     }
 
     /// Checks the filters again when an order is triggered or activated (§8 and 12), using its pegged price and

@@ -53,6 +53,8 @@ impl Engine {
     ) -> CheckResult {
         let mut drafts = self.check_list_shape(new)?;
         let owner = self.check_list(new, &mut drafts)?;
+        let loan = self.check_list_funds(new, &drafts, owner)?;
+        self.lend_for_order(new.account, new.instrument, drafts[0].request.side, loan, out);
         self.place_list(new, &drafts, owner, out);
         Ok(())
     }
@@ -135,17 +137,24 @@ impl Engine {
         for draft in drafts.iter() {
             self.check_client_id(owner, draft.request)?;
         }
-        if new.kind == OrderListKind::Oco {
-            let larger = self.larger_need(&drafts[0], &drafts[1]);
-            self.check_funds(larger, owner, market)?;
-            for draft in drafts.iter() {
-                self.check_triggers(draft, market)?;
-            }
-        } else {
-            self.check_funds(&drafts[0], owner, market)?;
-            self.check_triggers(&drafts[0], market)?;
-        }
         Ok(owner)
+    }
+
+    /// Checks the funds and the triggers of the orders that begin to work at once. Returns the loan that they need.
+    fn check_list_funds(
+        &self,
+        new: &NewOrderList,
+        drafts: &[Draft<'_>],
+        owner: Option<u32>,
+    ) -> Result<Amount, RejectReason> {
+        let market = self.venue.market(new.instrument).expect("the instrument was checked");
+        let working = if new.kind == OrderListKind::Oco { drafts } else { &drafts[..1] };
+        let holder = self.larger_need(&working[0], &working[working.len() - 1]);
+        let funds = self.check_funds(holder, owner, market)?;
+        for draft in working {
+            self.check_triggers(draft, market)?;
+        }
+        Ok(funds.loan)
     }
 
     /// Returns the order that needs more funds; the first if both need the same.
@@ -423,9 +432,11 @@ impl Engine {
                 }
             })
             .collect();
-        if let Err((at, reason)) = self.check_activation(&list, &mut drafts) {
-            self.reject(indexes[at], reason, out);
-            return;
+        match self.check_activation(&list, &mut drafts) {
+            Ok(loan) => {
+                self.lend_for_order(list.account, list.instrument, requests[0].side, loan, out);
+            }
+            Err((at, reason)) => return self.reject(indexes[at], reason, out),
         }
         for (index, draft) in indexes.iter().zip(&drafts) {
             self.set_activated(*index, draft, out);
@@ -456,12 +467,12 @@ impl Engine {
         }
     }
 
-    /// Checks the orders for activation. The error identifies the failing order and the reason.
+    /// Checks the orders for activation, and returns the loan that they need. The error identifies the failing order and the reason.
     fn check_activation(
         &self,
         list: &OrderList,
         drafts: &mut [Draft<'_>],
-    ) -> Result<(), (usize, RejectReason)> {
+    ) -> Result<Amount, (usize, RejectReason)> {
         let market = self.venue.market(list.instrument).expect("the list's instrument exists");
         for (at, draft) in drafts.iter_mut().enumerate() {
             let enters = draft.is_pegged() && !draft.request.kind.is_contingent();
@@ -476,6 +487,7 @@ impl Engine {
             let checked = check_pair_prices(low, high, market.last_price());
             checked.map_err(|reason| (0, reason))?;
         }
+        let mut loan = Amount::ZERO;
         if !list.kind.pays() {
             let at = match drafts {
                 [first, second] => usize::from(self.need_of(second) > self.need_of(first)),
@@ -483,12 +495,13 @@ impl Engine {
             };
             let owner = Owner { account: list.account, instrument: list.instrument };
             let owner = self.orders.find_owner(owner);
-            self.check_funds(&drafts[at], owner, market).map_err(|reason| (at, reason))?;
+            loan =
+                self.check_funds(&drafts[at], owner, market).map_err(|reason| (at, reason))?.loan;
         }
         for (at, draft) in drafts.iter().enumerate() {
             self.check_triggers(draft, market).map_err(|reason| (at, reason))?;
         }
-        Ok(())
+        Ok(loan)
     }
 
     fn set_activated(&mut self, index: OrderIndex, draft: &Draft<'_>, out: &mut EventBuffer) {

@@ -19,6 +19,8 @@ pub(crate) struct Draft<'a> {
     pub(crate) is_pending: bool,
     /// It belongs to an order list, which auctions do not accept.
     pub(crate) is_listed: bool,
+    /// A revert places it again.
+    pub(crate) is_restored: bool,
     /// It has order options (iceberg, trailing stop or peg).
     pub(crate) has_options: bool,
     /// The commission rate that its funds must cover, if it buys and pays commission in the quote asset.
@@ -36,6 +38,7 @@ impl<'a> Draft<'a> {
             is_paid: false,
             is_pending: false,
             is_listed: false,
+            is_restored: false,
             has_options: terms != OrderTerms::NONE,
             reserved_rate: None,
         }

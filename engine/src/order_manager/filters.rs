@@ -186,7 +186,7 @@ impl Engine {
         if !market.rules.has(filter::MAX_POSITION) || !buys_base {
             return Ok(());
         }
-        let held = self.ledger.balance(new.account, market.base).total();
+        let held = self.ledger.entry_or_empty(new.account, market.base).net();
         let buying = |owner| self.orders.owned(owner).open[Side::Buy as usize];
         let position = held + owner.map_or(Amount::ZERO, buying) + new.quantity.into();
         let limit = market.definition().filters.max_position;

@@ -61,12 +61,26 @@ pub(crate) struct Entry {
     pub(crate) account: AccountId,
     pub(crate) asset: AssetId,
     pub(crate) balance: Balance,
+    /// What the account owes. A loan is part of the balance until it is spent.
+    pub(crate) borrowed: Amount,
 }
 
+const _: () = assert!(size_of::<Entry>() == 64);
+
 impl Entry {
+    fn empty(account: AccountId, asset: AssetId) -> Entry {
+        Entry { account, asset, balance: Balance::default(), borrowed: Amount::ZERO }
+    }
+
+    /// The balance less the debt.
+    #[inline]
+    pub(crate) fn net(&self) -> Amount {
+        self.balance.total() - self.borrowed
+    }
+
     #[inline(always)]
     fn changed(&self) -> BalanceChanged {
-        let Entry { account, asset, balance: Balance { free, locked } } = *self;
+        let Entry { account, asset, balance: Balance { free, locked }, .. } = *self;
         BalanceChanged { account, asset, free, locked }
     }
 }
@@ -78,6 +92,8 @@ pub(crate) struct Ledger {
     entries: Paged<Entry>,
     by_key: Table,
     seed: u64,
+    /// The rows with a debt whose balance has changed, which may allow a repayment. Empty between commands.
+    pub(crate) changed_debtors: Vec<Row>,
 }
 
 impl Ledger {
@@ -116,7 +132,7 @@ impl Ledger {
     fn add(&mut self, account: AccountId, asset: AssetId) -> Row {
         let at = u32::try_from(self.entries.len()).expect("fewer than 2^32 balances");
         assert!(self.find(account, asset).is_none(), "account {account} has asset {asset} twice");
-        self.entries.push(Entry { account, asset, balance: Balance::default() });
+        self.entries.push(Entry::empty(account, asset));
         self.by_key.insert(self.hash(account, asset), at);
         Row(at)
     }
@@ -135,6 +151,18 @@ impl Ledger {
         self.find(account, asset).map_or(Balance::default(), |row| self.entry(row).balance)
     }
 
+    pub(crate) fn entry_or_empty(&self, account: AccountId, asset: AssetId) -> Entry {
+        self.find(account, asset).map_or(Entry::empty(account, asset), |row| *self.entry(row))
+    }
+
+    /// Returns the new entry.
+    pub(crate) fn add_debt(&mut self, row: Row, change: Amount) -> Entry {
+        let entry = &mut self.entries[row.0 as usize];
+        entry.borrowed += change;
+        assert!(entry.borrowed >= Amount::ZERO, "{entry:?} has repaid more than it owed");
+        *entry
+    }
+
     /// Moves funds from free to locked, or back if `amount` is negative. Returns the event for the change.
     #[inline(always)]
     pub(crate) fn hold(&mut self, row: Row, amount: Amount) -> BalanceChanged {
@@ -142,6 +170,7 @@ impl Ledger {
         entry.balance.free -= amount;
         entry.balance.locked += amount;
         assert_valid(entry);
+        note_debtor(entry, row, &mut self.changed_debtors);
         entry.changed()
     }
 
@@ -151,6 +180,7 @@ impl Ledger {
         let entry = &mut self.entries[row.0 as usize];
         entry.balance.free += free;
         entry.balance.locked += locked;
+        note_debtor(entry, row, &mut self.changed_debtors);
         entry.changed()
     }
 
@@ -181,8 +211,11 @@ impl Ledger {
         }
         self.entries[payee.0 as usize].balance.free += amount - commission;
         self.entries[venue.0 as usize].balance.free += commission;
-        assert_valid(self.entry(payer));
-        assert_valid(self.entry(payee));
+        for row in [payer, payee] {
+            let entry = &self.entries[row.0 as usize];
+            assert_valid(entry);
+            note_debtor(entry, row, &mut self.changed_debtors);
+        }
         let is_owed = amount >= Amount::ZERO && commission >= Amount::ZERO;
         assert!(is_owed, "a payment of {amount}, a commission of {commission}");
         debug_assert!(commission <= amount, "a commission of {commission} on {amount}");
@@ -233,6 +266,19 @@ impl Ledger {
         let row = self.row(account, asset);
         self.entries[row.0 as usize].balance = balance;
     }
+}
+
+#[inline(always)]
+fn note_debtor(entry: &Entry, row: Row, changed_debtors: &mut Vec<Row>) {
+    if !entry.borrowed.is_zero() {
+        push_debtor(row, changed_debtors);
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn push_debtor(row: Row, changed_debtors: &mut Vec<Row>) {
+    changed_debtors.push(row);
 }
 
 #[inline(always)]

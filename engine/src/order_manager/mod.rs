@@ -5,7 +5,7 @@
 //!
 //! | files | purpose |
 //! |---|---|
-//! | `check`, `draft`, `filters`, `rules`, `divisor`, `risk` | validation, instrument filters, risk limits |
+//! | `check`, `funds`, `draft`, `filters`, `rules`, `divisor`, `risk` | validation, instrument filters, risk limits |
 //! | `place`, `change`, `modify`, `cancel`, `close` | the order lifecycle: new, amend, replace, cancel, expire |
 //! | `ledger`, `hold`, `transfer` | balances, funds held for open orders, deposits and withdrawals |
 //! | `lists`, `contingency` | order lists such as OCO and OTO |
@@ -23,6 +23,7 @@ pub(crate) mod divisor;
 pub(crate) mod draft;
 pub(crate) mod extra;
 pub(crate) mod filters;
+pub(crate) mod funds;
 mod hold;
 pub(crate) mod ledger;
 pub(crate) mod lists;

@@ -58,10 +58,13 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> CheckResult {
         let (index, modification) = self.check_modify(modify, conditions)?;
+        let Order { id: order, account, instrument, side, .. } = *self.orders.get(index);
+        if let Modification::Replace(replacement) = &modification {
+            self.lend_for_order(account, instrument, side, replacement.loan, out);
+        }
         if let Some(conditions) = conditions {
             self.set_conditions(index, conditions, out);
         }
-        let Order { id: order, account, instrument, .. } = *self.orders.get(index);
         let client_order_id = modify.new_client_order_id;
         match modification {
             Modification::Amend => {
@@ -230,7 +233,7 @@ impl Engine {
         let takes = order.phase == Phase::Resting
             && !market.is_collecting()
             && market.is_reached_in_place_of(order, price);
-        self.check_replacement(order, self.orders.held(index), (price, open, total), takes)
+        self.check_replacement(index, self.orders.held(index), (price, open, total), takes)
     }
 }
 

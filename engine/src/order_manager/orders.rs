@@ -503,11 +503,16 @@ impl Orders {
 
     /// The owner's open orders, by id.
     pub(crate) fn of_owner(&self, owner: u32) -> Vec<OrderIndex> {
-        let OwnerOrders { first, count, .. } = *self.owned(owner);
-        let next = |index: &OrderIndex| self.links[index.0 as usize].next.some();
-        let indexes: Vec<OrderIndex> = core::iter::successors(first.some(), next).collect();
+        let count = self.owned(owner).count;
+        let indexes: Vec<OrderIndex> = self.iter_of_owner(owner).collect();
         assert!(indexes.len() == count as usize, "{} of {count} orders are listed", indexes.len());
         indexes
+    }
+
+    #[inline]
+    pub(crate) fn iter_of_owner(&self, owner: u32) -> impl Iterator<Item = OrderIndex> + '_ {
+        let next = |index: &OrderIndex| self.links[index.0 as usize].next.some();
+        core::iter::successors(self.owned(owner).first.some(), next)
     }
 
     /// Returns the open orders of an instrument, in arbitrary order.

@@ -76,7 +76,7 @@ impl Engine {
         let definition =
             *self.venue.market(instrument).ok_or(RejectReason::UnknownInstrument)?.definition();
         require(!new.dry_run, RejectReason::UnsupportedCombination)?;
-        let mut draft = Draft { details, ..Draft::new(&new.request, new.terms) };
+        let mut draft = Draft { details, is_restored: true, ..Draft::new(&new.request, new.terms) };
         let mut relaxed = definition;
         relaxed.filters.present &= !(MIN_NOTIONAL | NOTIONAL);
         // In an auction, the other two limit what a market order may pay.
@@ -128,6 +128,8 @@ impl Engine {
         out: &mut EventBuffer,
     ) {
         let request = draft.request;
+        let loan = checked.funds.loan;
+        self.lend_for_order(request.account, request.instrument, request.side, loan, out);
         let market = self.venue.market_mut(request.instrument);
         if draft.has_options
             || market.is_collecting()
@@ -143,18 +145,18 @@ impl Engine {
         let index = self.orders.insert(order, owner, checked.client_id_hash, request);
         if draft.reserved_rate.is_some() || draft.details.is_some() {
             let extra = Extra::of_draft(draft, OrderListId::NONE);
-            self.orders.add_extra(index, Extra { held: checked.hold, ..extra });
+            self.orders.add_extra(index, Extra { held: checked.funds.hold, ..extra });
             self.add_details(index, draft.details, out);
         }
         self.venue.accounts[request.account.0 as usize].count(request.kind, OrderTerms::NONE, 1);
         let market = self.venue.market_mut(request.instrument);
         out.emit(OrderAccepted { order, execution: market.next_execution(), request: *request });
         debug_assert!(
-            self.orders.held(index) == checked.hold,
+            self.orders.held(index) == checked.funds.hold,
             "order {order} holds another amount"
         );
-        if !checked.hold.is_zero() {
-            out.emit(self.ledger.hold(self.orders.get(index).paying, checked.hold));
+        if !checked.funds.hold.is_zero() {
+            out.emit(self.ledger.hold(self.orders.get(index).paying, checked.funds.hold));
         }
         if request.kind.is_contingent() {
             self.wait(index);
@@ -165,7 +167,7 @@ impl Engine {
             let (time_in_force, stp_mode) = (request.time_in_force, request.stp_mode);
             let unfilled = match request.quantity_unit {
                 QuantityUnit::Quote if self.rules >= RULES_VALUE => {
-                    Remaining::FittedQuantity(checked.fitted)
+                    Remaining::FittedQuantity(checked.funds.fitted)
                 }
                 _ => Remaining::of_request(request, market),
             };
@@ -268,6 +270,9 @@ impl Engine {
         let added = self.orders.add_owner(owner, base, quote);
         if market.day().is_some() {
             self.orders.owned_mut(added).traded.day = DailyVolume::TRADING_DAY;
+        }
+        for asset in [market.base, market.quote] {
+            self.track_stock(owner.account, asset);
         }
         added
     }
@@ -393,9 +398,8 @@ impl Engine {
         let unfilled = Remaining::Base { remaining };
         if side == Side::Buy && !kind.is_limit() {
             let plan = self.plan(&self.orders.request(index), unfilled);
-            let row = self.orders.owned(self.orders.get(index).owner).quote;
             let reserved_rate = self.orders.reserved_rate(self.orders.get(index));
-            if with_commission(plan.pays, reserved_rate) > self.ledger.entry(row).balance.free {
+            if !self.fund_triggered_order(index, with_commission(plan.pays, reserved_rate), out) {
                 let (status, reason) = (OrderStatus::Rejected, CloseReason::InsufficientBalance);
                 let held = self.orders.held(index);
                 self.close(index, held, status, reason, ClientOrderId::EMPTY, out);
@@ -425,8 +429,7 @@ impl Engine {
             self.reject(index, reason, out);
             return false;
         }
-        let row = self.orders.get(index).paying;
-        if self.ledger.entry(row).balance.free + extra.held < self.need_of(&draft) {
+        if !self.fund_triggered_order(index, self.need_of(&draft) - extra.held, out) {
             self.reject(index, RejectReason::InsufficientBalance, out);
             return false;
         }

@@ -24,6 +24,7 @@ impl Engine {
             TransferDirection::Withdrawal => -command.amount,
         };
         self.credit(row, amount, out);
+        self.track_stock(account, asset);
         Ok(())
     }
 

@@ -40,6 +40,7 @@ impl Engine {
         self.check_holds()?;
         self.check_books()?;
         self.check_futures()?;
+        self.check_short_sales()?;
         self.check_lists()
     }
 
@@ -56,7 +57,7 @@ impl Engine {
     /// Each asset sums to zero over all accounts, and only the venue and futures wallets have negative balances.
     fn check_conservation(&self) -> InvariantResult {
         let mut sums: BTreeMap<AssetId, i128> = BTreeMap::new();
-        for Entry { account, asset, balance } in self.ledger.sorted() {
+        for Entry { account, asset, balance, .. } in self.ledger.sorted() {
             let sum = sums.entry(asset).or_default();
             let total = sum.checked_add(balance.total().0);
             *sum = total.ok_or_else(|| format!("asset {asset} has no sum"))?;
@@ -100,7 +101,7 @@ impl Engine {
             *count += 1;
             open[side as usize] += remaining.into();
         }
-        for Entry { account, asset, balance } in self.ledger.sorted() {
+        for Entry { account, asset, balance, .. } in self.ledger.sorted() {
             let (locked, held) = (balance.locked, holds.remove(&(account, asset)));
             let held = held.unwrap_or_default();
             hold!(

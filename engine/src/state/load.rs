@@ -128,6 +128,9 @@ impl Engine {
             })
         })?;
         times.in_batches(bytes, |batch| engine.load_times(batch))?;
+        for account in 1..engine.venue.accounts.len() as u32 {
+            engine.track_account(AccountId(account));
+        }
         engine.check_all_invariants().map_err(|what| LoadError::Unsound { what })?;
         Ok(engine)
     }
@@ -221,6 +224,8 @@ impl Engine {
             self.ledger.restore(account, asset, Balance { free, locked });
         } else if Engine::is_futures_record(view) {
             return Ok(self.load_futures(view)?);
+        } else if Engine::is_short_sale_record(view) {
+            return Ok(self.load_short_sales(view)?.then_some(()));
         } else if Engine::is_mirror_record(view) {
             return Ok(self.load_mirror(view)?);
         } else {

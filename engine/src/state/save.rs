@@ -40,6 +40,7 @@ impl Engine {
         self.fix_connections.all.values().for_each(|connection| encode(connection, out));
         self.fix_connections.logons.values().for_each(|logon| encode(logon, out));
         self.ledger.sorted().iter().for_each(|entry| save_balance(entry, out));
+        self.save_short_sales(out);
         self.save_futures(out);
         self.save_days(out);
         self.save_lists(out);
@@ -309,6 +310,7 @@ fn save_regulation(market: &Market, out: &mut Vec<u8>) {
         let sum = Amount(i128::try_from(sum).unwrap_or(i128::MAX));
         encode(&BucketState { instrument, open, count, sum }, out);
     }
+    market.lending_terms().iter().for_each(|set| encode(set, out));
     market.history.iter().for_each(|history| encode(&**history, out));
     market.price_model.iter().for_each(|set| encode(&**set, out));
     market.scheduled_delisting().iter().for_each(|it| encode(it, out));
@@ -352,6 +354,7 @@ pub(crate) fn save_list(list: &OrderList, out: &mut Vec<u8>) {
 }
 
 pub(crate) fn save_balance(entry: &Entry, out: &mut Vec<u8>) {
-    let Entry { account, asset, balance: Balance { free, locked } } = *entry;
+    let Entry { account, asset, balance: Balance { free, locked }, .. } = *entry;
     encode(&BalanceChanged { account, asset, free, locked }, out);
+    entry.loan().iter().for_each(|loan| encode(loan, out));
 }

@@ -1,10 +1,10 @@
 //! The snapshot format of the state, and its hash. The format is canonical: equal states have equal bytes.
 //!
 //! A snapshot consists of records in this order: header, promotions, fence, gateway slots, assets, instruments (each with its
-//! per-minute totals, trading rules, calendar, trading day, buckets, synthetic history, price model, delisting and auction), accounts
+//! per-minute totals, trading rules, calendar, trading day, buckets, lending terms, synthetic history, price model, delisting and auction), accounts
 //! (each with its choice to pay in BNB), mirrors, keys, rate limits,
 //! risk limits, kill switches, the commission asset, transfers, key changes, the recorded configuration, FIX connections,
-//! balances, futures (contracts, accounts with their positions, algo orders), today's traded
+//! balances (each with its loan), margin rates, buy-ins, futures (contracts, accounts with their positions, algo orders), today's traded
 //! quantities, open order lists, order extras, reserved client order ids (if a window is set), open orders
 //! (each instrument's bids and asks from best to worst and oldest first, then waiting orders by id, then
 //! the pending orders of lists), and the trigger queue.
@@ -370,6 +370,10 @@ impl Engine {
         RecordLayout::of::<event::OrderDetailsSet>(),
         RecordLayout::of::<FixLogonState>(),
         RecordLayout::of::<PlayedRangeState>(),
+        RecordLayout::of::<short_sales::MarginRatesSet>(),
+        RecordLayout::of::<short_sales::LendingTermsSet>(),
+        RecordLayout::of::<short_sales::LoanChanged>(),
+        RecordLayout::of::<short_sales::BuyInSet>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a

@@ -149,6 +149,7 @@ impl Engine {
     pub(crate) fn swept_hash(&self) -> u64 {
         let mut header = Vec::new();
         self.save_header(&mut header);
+        self.save_short_sales(&mut header);
         let venue = &self.venue;
         let registries = [venue.keys.hash(), venue.transfers.hash(), venue.rate_limits.hash()];
         let live = self.triggered.iter().filter(|order| self.orders.find(**order).is_some());

@@ -210,6 +210,7 @@ impl Engine {
         let day = self.day_of(instrument);
         let close = closing_price(&day, self.venue.market_mut(instrument));
         let prices = DayPrices { date: day.date, open: day.open, close };
+        self.end_lending_day(instrument, day.date, next.date, out);
         out.emit(TradingDayEnded { instrument, prices });
         self.orders.clear_daily_volumes(instrument);
         let next_day = TradingDay {

@@ -127,6 +127,7 @@ impl Engine {
             let base = self.define_asset(definition.base, out);
             let quote = self.define_asset(definition.quote, out);
             self.add_market(base, quote, *definition);
+            self.track_new_stock(base);
             if definition.status.is_auction() {
                 let market = self.venue.markets.last_mut().expect("it was added");
                 market.collect();
@@ -201,11 +202,16 @@ impl Engine {
         out: &mut EventBuffer,
     ) -> CheckResult {
         let DefineAccount { name, trade_group, permissions, .. } = *command;
-        if name.is_empty() || permissions & !account_permission::ALL != 0 {
+        let mut known = account_permission::ALL;
+        if self.rules >= protocol::rules::RULES_SHORT_SALES {
+            known |= account_permission::SHORT_SALES;
+        }
+        if name.is_empty() || permissions & !known != 0 {
             return Err(RejectReason::InvalidDefinition);
         }
         let account = match self.venue.account_named(&name) {
             Some(id) => {
+                self.check_loans_allow(id, permissions)?;
                 let account = &mut self.venue.accounts[id.0 as usize];
                 if (account.trade_group, account.permissions) == (trade_group, permissions) {
                     return Err(RejectReason::NoChange);
@@ -220,6 +226,7 @@ impl Engine {
             None => self.venue.add_account(name, Account::new(trade_group, permissions)),
         };
         assert!(account != AccountId::VENUE, "the venue's own account is named {name}");
+        self.track_account(account);
         out.emit(AccountDefined { account, name, trade_group, permissions });
         Ok(())
     }
@@ -445,6 +452,7 @@ impl Engine {
             out.emit(IdempotencyWindowSet { window_s: self.closed_client_ids.window_s() });
         }
         self.describe_regulation(out);
+        self.describe_lending(out);
         for market in &venue.markets {
             market.mirror.iter().for_each(|mirror| out.emit(mirror.definition(market.id)));
             if let Some(position) = market.mirror.as_ref().and_then(|mirror| mirror.position) {

@@ -27,6 +27,7 @@ mod retention;
 mod row_index;
 mod set_back;
 mod shards;
+mod short_sales;
 mod snapshot;
 mod table;
 #[cfg(test)]
@@ -44,13 +45,12 @@ pub use retention::Kept;
 pub use row_index::RowIndex;
 pub use set_back::set_time_back;
 pub use shards::Shards;
+pub use short_sales::ShortSales;
 pub use snapshot::FrozenAccounts;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use protocol::command::{
-    AccountName, ClientOrderId, KEY_MATERIAL_LENGTH_MAX, VenueLimits, account_permission,
-};
+use protocol::command::{AccountName, ClientOrderId, KEY_MATERIAL_LENGTH_MAX, VenueLimits};
 use protocol::event::{
     BalanceChanged, FeesSet, KeyAdded, MatchPrevented, OrderAmended, OrderClosed, OrderDetailsSet,
     OrderFilled, OrderListDone,
@@ -79,7 +79,7 @@ pub struct Account {
     pub id: AccountId,
     pub name: AccountName,
     pub trade_group: u32,
-    /// Set of bits of [`account_permission`].
+    /// Set of bits of [`protocol::command::account_permission`].
     pub permissions: u8,
     /// Spot balances. The wallets are in `futures`.
     pub balances: BTreeMap<AssetId, Balance>,
@@ -94,7 +94,7 @@ pub struct Account {
 
 impl Account {
     pub fn may(&self, permission: u8) -> bool {
-        self.permissions & permission & account_permission::ALL != 0
+        self.permissions & permission != 0
     }
 
     pub fn on(&self, instrument: InstrumentId) -> Option<&Activity> {
@@ -238,6 +238,7 @@ pub struct Accounts {
     orders: Orders,
     fees: Fees,
     pub limits: VenueLimits,
+    pub short_sales: ShortSales,
     history: History,
     /// The orders that the current command has closed.
     just_closed: Vec<OrderId>,
@@ -267,6 +268,7 @@ impl Accounts {
             orders: Orders::default(),
             fees: Fees::default(),
             limits: VenueLimits::default(),
+            short_sales: ShortSales::default(),
             history: History::Rows,
             just_closed: Vec::new(),
             overfull_lists: Vec::new(),
@@ -314,6 +316,7 @@ impl Accounts {
             keys: self.keys.clone(),
             orders,
             fees: self.fees.clone(),
+            short_sales: self.short_sales.clone(),
             history: History::None,
             just_closed: Vec::new(),
             overfull_lists: Vec::new(),
@@ -496,6 +499,11 @@ impl Accounts {
             }
             Event::CommissionAssetSet(event) => self.fees.charges_in_quote = event.is_quote,
             Event::VenueLimitsSet(event) => self.limits = event.limits,
+            Event::MarginRatesSet(_)
+            | Event::LendingTermsSet(_)
+            | Event::LoanChanged(_)
+            | Event::BuyInSet(_)
+            | Event::BuyInEnded(_) => self.short_sales.apply(event),
             _ => _ = self.apply_futures(event, stamp),
         }
     }

@@ -13,6 +13,7 @@ use protocol::futures::{
     PositionSettingsSet,
 };
 use protocol::saved::{LoadError, Writer, load};
+use protocol::short_sales::{BuyInSet, LendingTermsSet, LoanChanged, MarginRatesSet};
 use protocol::{AlgoId, OrderListKind, Record, RecordError, RecordView};
 
 use super::*;
@@ -189,6 +190,7 @@ impl Accounts {
         if self.fees.charges_in_quote {
             writer.write(&CommissionAssetSet { is_quote: true });
         }
+        self.short_sales.save(&mut writer);
         for contract in self.contracts.iter() {
             writer.write(&contract.defined);
             writer.write(&mark_event(contract.defined.instrument, contract.mark));
@@ -238,6 +240,10 @@ impl Accounts {
             FeesSet::KIND => self.apply_saved(view.decode::<FeesSet>()?),
             CommissionAssetSet::KIND => self.apply_saved(view.decode::<CommissionAssetSet>()?),
             BnbBurnSet::KIND => self.apply_saved(view.decode::<BnbBurnSet>()?),
+            MarginRatesSet::KIND => self.apply_saved(view.decode::<MarginRatesSet>()?),
+            LendingTermsSet::KIND => self.apply_saved(view.decode::<LendingTermsSet>()?),
+            LoanChanged::KIND => self.apply_saved(view.decode::<LoanChanged>()?),
+            BuyInSet::KIND => self.apply_saved(view.decode::<BuyInSet>()?),
             AccountDefined::KIND => self.apply_saved(view.decode::<AccountDefined>()?),
             KeyAdded::KIND => self.apply_saved(view.decode::<KeyAdded>()?),
             BalanceChanged::KIND => {

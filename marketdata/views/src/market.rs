@@ -538,7 +538,7 @@ impl Instrument {
 
     /// Whether its symbol is that of one asset, and not of a pair.
     pub fn is_stock(&self) -> bool {
-        self.symbol() == self.definition.base.as_str()
+        self.definition.is_stock()
     }
 
     pub fn has_generated_prices(&self) -> bool {

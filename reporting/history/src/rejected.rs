@@ -205,6 +205,9 @@ fn named(command: &Command) -> CommandDetails {
         Command::EndTradingDay(end) => (None, text(&end.symbol)),
         Command::SetPhase(set) => (None, text(&set.symbol)),
         Command::SetLastClose(set) => (None, text(&set.symbol)),
+        Command::SetLendingTerms(set) => (None, text(&set.symbol)),
+        Command::RecallShares(recall) => (text(&recall.account), text(&recall.symbol)),
+        Command::SetLoan(set) => (text(&set.account), None),
         Command::LiftHalt(lift) => (None, text(&lift.symbol)),
         _ => (None, None),
     };

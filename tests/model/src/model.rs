@@ -26,6 +26,7 @@ mod phases;
 mod prevention;
 mod prices;
 mod risk;
+mod short_sales;
 mod times_in_force;
 mod trading_days;
 mod triggers;
@@ -37,6 +38,7 @@ use protocol::event::*;
 use protocol::instrument::{AssetName, InstrumentDefinition};
 use protocol::trading_day::TradingDay;
 use protocol::*;
+use short_sales::Occasion;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The complete state of the model.
@@ -94,6 +96,7 @@ pub struct Model {
     window_s: u32,
     closed: Vec<ClosedClientId>,
     futures: futures_state::Futures,
+    short_sales: short_sales::ShortSales,
     events: Vec<Event>,
     /// Set during the dry run that sizes an order by quote quantity (§15): the quantity still wanted at its end.
     probe: Option<u64>,
@@ -338,6 +341,7 @@ impl Model {
         if let Err(reason) = executed {
             self.emit(CommandRefused { part: CommandPart::Whole, reason });
         }
+        self.repay_loans();
         self.emit(CommandAnswered { sequence });
         let ticks =
             matches!(command, Command::Tick(_)) && checked.is_ok() && self.fenced_for.is_none();
@@ -352,6 +356,9 @@ impl Model {
         }
         if scans {
             self.run_liquidations();
+        }
+        if !command.is_order() && executed.is_ok() && self.fenced_for.is_none() {
+            self.enforce_margins(command);
         }
         if sequence.0.is_multiple_of(HASH_INTERVAL) {
             self.emit(StateHashed { sequence, state_hash: 0 });
@@ -434,6 +441,10 @@ impl Model {
                 self.modify_order(&command.plain, Some(command))
             }
             Command::SetLastClose(command) => self.set_last_close(command),
+            Command::SetMarginRates(_)
+            | Command::SetLendingTerms(_)
+            | Command::RecallShares(_)
+            | Command::SetLoan(_) => self.execute_short_sales(command),
             Command::UpdateFixSession(command) => self.update_fix_session(command),
             Command::CancelOrderList(command) => self.cancel_order_list(command),
             Command::TimedFixLogon(command) => self.timed_fix_logon(command),

@@ -54,6 +54,7 @@ fn the_rules_say_when_each_reason_is_given() {
         "rules-futures.md",
         "rules-trading-days.md",
         "rules-stocks.md",
+        "rules-short-sales.md",
     ]
     .map(|it| fs::read_to_string(docs.join(it)).unwrap())
     .concat();

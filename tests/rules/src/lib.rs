@@ -10,5 +10,6 @@ mod futures;
 mod golden;
 mod limits;
 mod model_equals_engine;
+mod short_sales;
 mod simulated_market;
 mod trading_days;

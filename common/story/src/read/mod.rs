@@ -45,6 +45,7 @@ mod fix;
 mod futures;
 mod mirror;
 mod settings;
+mod short_sales;
 mod trading_days;
 mod words;
 
@@ -185,6 +186,7 @@ impl StoryParser {
             }
             "hours" => trading_days::parse_hours(words)?.into(),
             "day" if trading_days::is_day_line(words) => trading_days::parse_day_line(words)?,
+            "lending" if short_sales::is_lending_line(words) => short_sales::parse_lending(words)?,
             "commission" if words.take("in") => {
                 let is_quote = words.take("quote");
                 if !is_quote && !words.take("received") {

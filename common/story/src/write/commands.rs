@@ -133,6 +133,18 @@ impl CommandFormatter<'_> {
             Command::SetLastClose(set) => {
                 write!(out, "day close {} {}", self.named(&set.symbol), short(set.price))
             }
+            Command::SetMarginRates(set) => super::short_sales::write_rates(&set.rates, out),
+            Command::SetLendingTerms(set) => {
+                super::short_sales::write_terms(self.named(&set.symbol), &set.terms, out)
+            }
+            Command::RecallShares(recall) => {
+                write!(out, "lending recall {} ", self.named(&recall.symbol))?;
+                write!(out, "from {} {}", self.named(&recall.account), short(recall.quantity))
+            }
+            Command::SetLoan(set) => {
+                write!(out, "lending debt {} ", self.named(&set.account))?;
+                write!(out, "{} {}", short(set.borrowed), self.named(&set.asset))
+            }
             Command::ModifyOrderWithDetails(modify) => {
                 out.write_str(&self.command_line(&modify.plain.into()))?;
                 self.write_details(&modify.details, out)?;

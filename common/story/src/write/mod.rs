@@ -12,6 +12,7 @@ mod mirror;
 mod names;
 mod recorder;
 mod settings;
+mod short_sales;
 mod trading_days;
 mod values;
 mod wording;
@@ -118,6 +119,13 @@ impl Story {
                     false => write!(out, " and {} locked", short(it.locked)),
                 }
             }
+            Event::MarginRatesSet(_)
+            | Event::LendingTermsSet(_)
+            | Event::LoanChanged(_)
+            | Event::BorrowFeeCharged(_)
+            | Event::MarginCalled(_)
+            | Event::BuyInSet(_)
+            | Event::BuyInEnded(_) => short_sales::write_event(event, &self.names, out),
             _ => self.write_venue_event(event, out),
         }
     }

@@ -149,6 +149,12 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         R::DailyPriceLimit => {
             ApiError::new(rejected, "The price is outside of the daily price limit.")
         }
+        R::InitialMargin => {
+            ApiError::new(rejected, "Account has insufficient margin for requested action.")
+        }
+        R::NotBorrowable => {
+            ApiError::new(rejected, "The shares for this short sale cannot be borrowed.")
+        }
         R::KillSwitch => ApiError::new(rejected, "This action is disabled on this account."),
         R::OrderNotionalLimit => {
             ApiError::new(rejected, "Risk limit: the order's notional is above the maximum.")
@@ -212,6 +218,10 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         | R::DuplicateTransfer
         | R::InvalidAmount
         | R::TransferNotPermitted
+        | R::NotAStock
+        | R::HasLoan
+        | R::NoLoan
+        | R::NoShortSales
         | R::NotInBook => ApiError::plain(reason),
         // Futures have their own codes for these.
         R::PositionSideMismatch

@@ -44,7 +44,10 @@ pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
         CloseReason::ListTriggered => Some("OCO_TRIGGER"),
         CloseReason::ListExpired => Some("OTO_PHASE_ONE_EXPIRED"),
         CloseReason::PriceRange => Some("EXECUTION_RULE_PRICE_RANGE_EXCEEDED"),
-        CloseReason::Interrupted | CloseReason::Exchange => Some("EXCHANGE_CANCELED"),
+        CloseReason::Interrupted
+        | CloseReason::Exchange
+        | CloseReason::MarginCall
+        | CloseReason::Recall => Some("EXCHANGE_CANCELED"),
         CloseReason::Amended => Some("EXHAUSTED"),
         CloseReason::Requested | CloseReason::SelfTrade | CloseReason::Disconnected => None,
         // Binance has no value for these, and its clients reject an unknown one.

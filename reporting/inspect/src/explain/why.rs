@@ -122,7 +122,10 @@ fn closed(trail: &AuditTrail, reason: CloseReason, facts: &VenueFacts) -> String
             "it may only reduce the position, and no part of that was left for it".to_owned()
         }
         CloseReason::Liquidation => "a position of its account was liquidated".to_owned(),
-        CloseReason::EndOfDay | CloseReason::EndOfAuction => reason.to_string(),
+        CloseReason::EndOfDay
+        | CloseReason::EndOfAuction
+        | CloseReason::MarginCall
+        | CloseReason::Recall => reason.to_string(),
         CloseReason::GoodTillDate if trail.request.time_in_force == TimeInForce::Gtd => {
             "its last trading date ended".to_owned()
         }

@@ -104,6 +104,11 @@ impl LostChanges {
             Event::RiskLimitsSet(setting) => self.add_text(setting.account, event),
             Event::KillSwitchSet(setting) => self.add_text(setting.account, event),
             Event::AccountDefined(defined) => self.add_text(defined.account, event),
+            Event::LoanChanged(loan) => self.add_text(loan.account, event),
+            Event::BorrowFeeCharged(fee) => self.add_text(fee.account, event),
+            Event::MarginCalled(call) => self.add_text(call.account, event),
+            Event::BuyInSet(buy_in) => self.add_text(buy_in.account, event),
+            Event::BuyInEnded(buy_in) => self.add_text(buy_in.account, event),
             Event::KeyAdded(key) => self.add_text(key.account, event),
             Event::KeyRemoved(key) => self.add_text(key.account, event),
             Event::MatchPrevented(prevented) => self.add_text(prevented.taker_account, event),
@@ -120,6 +125,8 @@ impl LostChanges {
             | Event::CalendarSet(_)
             | Event::TradingCalendarSet(_)| Event::TradingDaySet(_) | Event::TradingDayEnded(_)
             | Event::CommissionAssetSet(_)
+            | Event::MarginRatesSet(_)
+            | Event::LendingTermsSet(_)
             | Event::TradingInterrupted(_)
             | Event::AuctionUncrossed(_)
             | Event::DelistingScheduled(_)

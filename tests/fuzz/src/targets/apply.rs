@@ -109,7 +109,10 @@ impl Exchange {
             self.do_now(GatewayJoined { envelope, nonce: 1 });
         }
         for (name, trade_group) in ACCOUNTS.iter().zip([1, 1, 0, 0]) {
-            let permissions = account_permission::ALL;
+            let mut permissions = account_permission::ALL;
+            if trade_group == 0 {
+                permissions |= account_permission::SHORT_SALES;
+            }
             let name = text(name);
             self.do_numbered(DefineAccount { envelope, name, trade_group, permissions });
         }

@@ -38,7 +38,7 @@ impl Model {
             self.release_client_id(account, instrument, &name, false);
         }
         match self.check_state(&order) {
-            Ok(()) => self.accept(order),
+            Ok(loan) => self.accept(order, loan),
             Err(reason) => {
                 self.emit(CommandRefused { part: CommandPart::New, reason });
                 if canceled.is_ok() && self.rules >= 5 {
@@ -61,7 +61,8 @@ impl Model {
         self.check_kill_switch(account)?;
         let client_order_id = ClientOrderId::EMPTY;
         let id = self.find(&OrderKey { account, instrument, order, client_order_id })?;
-        self.check_replace(id, price, quantity)?;
+        let loan = self.check_replace(id, price, quantity)?;
+        self.lend_to(&self.order(id).clone(), loan);
         self.replace(id, price, quantity);
         Ok(())
     }
@@ -95,7 +96,12 @@ impl Model {
         self.work(id);
     }
 
-    fn check_replace(&self, id: OrderId, price: Price, quantity: Quantity) -> CheckResult {
+    fn check_replace(
+        &self,
+        id: OrderId,
+        price: Price,
+        quantity: Quantity,
+    ) -> Result<i128, RejectReason> {
         let order = self.order(id);
         let consumed = order.executed + order.prevented;
         if !matches!(order.location, OrderLocation::Resting(_)) {
@@ -128,10 +134,8 @@ impl Model {
         self.check_iceberg_parts(order, quantity)?;
         let with_parts = Order { terms: order.terms, ..replaced.clone() };
         self.check_value(&with_parts, &[price])?;
-        if self.free(order) + order.held < replaced.need() {
-            return Err(RejectReason::InsufficientBalance);
-        }
-        self.check_would_match(&replaced)
+        let loan = self.check_need(&replaced, replaced.need() - order.held, Occasion::Entry)?;
+        self.check_would_match(&replaced).map(|()| loan)
     }
 
     // Amend. (order_amend_keep_priority.md)

@@ -148,12 +148,13 @@ impl Model {
 
     // Checks against the current state.
 
-    /// Checks 14 to 17.
-    pub(super) fn check_state(&self, order: &Order) -> CheckResult {
+    /// Checks 14 to 17. Returns the order's loan.
+    pub(super) fn check_state(&self, order: &Order) -> Result<i128, RejectReason> {
         self.check_client_order_id(&order.request)?;
-        self.check_funds(order)?;
+        let loan = self.check_funds(order)?;
         self.check_would_trigger(order)?;
-        self.check_would_match(order)
+        self.check_would_match(order)?;
+        Ok(loan)
     }
 
     /// Check 14.
@@ -168,8 +169,8 @@ impl Model {
         }
     }
 
-    /// Check 15.
-    pub(super) fn check_funds(&self, order: &Order) -> CheckResult {
+    /// Check 15. Returns the order's loan.
+    pub(super) fn check_funds(&self, order: &Order) -> Result<i128, RejectReason> {
         let OrderRequest { side, kind, quantity, quantity_unit, .. } = order.request;
         let by_quote = quantity_unit == QuantityUnit::Quote;
         let free = self.free(order);
@@ -185,15 +186,16 @@ impl Model {
                 order.with_commission(self.dry_run(order).quote)
             }
             (OrderKind::Market, side) => {
-                if side == Side::Buy && free < order.with_commission(quantity.0.into()) {
+                let cost = order.with_commission(quantity.0.into());
+                if side == Side::Buy && free < cost && !self.may_sell_short(order.request.account) {
                     return Err(RejectReason::InsufficientBalance);
                 }
                 if self.rules >= 3 {
-                    let sold = self.fit(order)?.sold;
-                    return match side == Side::Sell && free < sold {
-                        true => Err(RejectReason::InsufficientBalance),
-                        false => Ok(()),
-                    };
+                    let fitted = self.fit(order)?;
+                    let needed = if side == Side::Buy { cost } else { fitted.sold };
+                    let mut in_base = order.clone();
+                    in_base.request.quantity = Quantity(fitted.quantity);
+                    return self.check_need(&in_base, needed, Occasion::Entry);
                 }
                 let rehearsed = self.dry_run(order);
                 if rehearsed.nothing_affordable {
@@ -203,10 +205,7 @@ impl Model {
             }
             _ => order.need(),
         };
-        match free < needed {
-            true => Err(RejectReason::InsufficientBalance),
-            false => Ok(()),
-        }
+        self.check_need(order, needed, Occasion::Entry)
     }
 
     /// Check 16.

@@ -222,7 +222,9 @@ impl Model {
         let open = self.open_orders(account, Some(instrument.id));
         let open_buys = open.iter().filter(|order| order.request.side == Side::Buy);
         let buying: i128 = open_buys.map(|order| i128::from(order.remaining())).sum();
-        let position = free + locked + buying + i128::from(order.remaining());
+        let position = free + locked - self.debt(account, instrument.base)
+            + buying
+            + i128::from(order.remaining());
         match position > filters.max_position.0 {
             true => Err(RejectReason::MaxPosition),
             false => Ok(()),

@@ -104,7 +104,8 @@ impl Model {
         }
         let keeps_priority = price == before.request.price && quantity <= before.request.quantity;
         self.check_modifiable(&before, &after, keeps_priority)?;
-        self.check_modified(&before, &after, keeps_priority)?;
+        let loan = self.check_modified(&before, &after, keeps_priority)?;
+        self.lend_to(&before, loan);
         let OrderRequest { stop_price, time_in_force, .. } = after.request;
         if (stop_price, time_in_force, after.details)
             != (before.request.stop_price, before.request.time_in_force, before.details)
@@ -191,7 +192,12 @@ impl Model {
     }
 
     /// Checks 9 to 13, on a copy of the exchange that lacks the order.
-    fn check_modified(&self, before: &Order, after: &Order, keeps_priority: bool) -> CheckResult {
+    fn check_modified(
+        &self,
+        before: &Order,
+        after: &Order,
+        keeps_priority: bool,
+    ) -> Result<i128, RejectReason> {
         let mut without = self.clone();
         without.orders.remove(&before.id);
         // A list that has ended does not matter.
@@ -207,15 +213,13 @@ impl Model {
             return Err(RejectReason::WouldTriggerImmediately);
         }
         if keeps_priority {
-            return Ok(());
+            return Ok(0);
         }
         let open = OrderRequest { quantity: Quantity(after.remaining()), ..after.request };
         if open.kind.is_limit() {
             self.check_value(&Order::new(open, after.terms), &[open.price])?;
         }
-        if self.free(before) + before.held < after.need() {
-            return Err(RejectReason::InsufficientBalance);
-        }
-        self.check_would_match(after)
+        let loan = self.check_need(after, after.need() - before.held, Occasion::Entry)?;
+        self.check_would_match(after).map(|()| loan)
     }
 }

@@ -38,13 +38,14 @@ impl Model {
         for order in &orders {
             self.check_client_order_id(&order.request)?;
         }
-        match kind.has_working_order() {
-            true => {
-                self.check_funds(&orders[0])?;
-                self.check_would_match(&orders[0])?;
-            }
-            false => self.check_pair(&orders).map_err(|(_, reason)| reason)?,
-        }
+        let loan = if kind.has_working_order() {
+            let loan = self.check_funds(&orders[0])?;
+            self.check_would_match(&orders[0])?;
+            loan
+        } else {
+            self.check_pair(&orders).map_err(|(_, reason)| reason)?
+        };
+        self.lend_to(&orders[0], loan);
         self.accept_list(command, orders);
         Ok(())
     }
@@ -90,17 +91,18 @@ impl Model {
     }
 
     /// Checks 15 to 17 for a pair, of which only one order will execute. The error has the failing order's index.
-    pub(super) fn check_pair(&self, pair: &[Order]) -> Result<(), (usize, RejectReason)> {
+    pub(super) fn check_pair(&self, pair: &[Order]) -> Result<i128, (usize, RejectReason)> {
         // Funds that the working order paid for are already locked.
         let larger = usize::from(pair[1].need() > pair[0].need());
+        let mut loan = 0;
         if !pair[0].paid {
-            self.check_funds(&pair[larger]).map_err(|reason| (larger, reason))?;
+            loan = self.check_funds(&pair[larger]).map_err(|reason| (larger, reason))?;
         }
         for (at, order) in pair.iter().enumerate() {
             self.check_would_trigger(order).map_err(|reason| (at, reason))?;
             self.check_would_match(order).map_err(|reason| (at, reason))?;
         }
-        Ok(())
+        Ok(loan)
     }
 
     fn accept_list(&mut self, command: &NewOrderList, orders: Vec<Order>) {

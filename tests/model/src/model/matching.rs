@@ -18,7 +18,7 @@ pub(super) struct DryRun {
 /// The base quantity computed for an order by quote quantity. (§15)
 #[derive(Clone, Copy)]
 pub(super) struct FittedQuantity {
-    quantity: u64,
+    pub(super) quantity: u64,
     /// The book has too little liquidity, so the rest of the amount expires.
     is_short: bool,
     /// The part of the quantity that actually trades.

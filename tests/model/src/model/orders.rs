@@ -21,10 +21,10 @@ impl Model {
             return Ok(());
         }
         self.check_rules(&mut order)?;
-        self.check_state(&order)?;
+        let loan = self.check_state(&order)?;
         match dry_run {
             true => self.emit(OrderTested { instrument: request.instrument }),
-            false => self.accept(order),
+            false => self.accept(order, loan),
         }
         Ok(())
     }
@@ -62,7 +62,8 @@ impl Model {
     }
 
     /// §4.
-    pub(super) fn accept(&mut self, order: Order) {
+    pub(super) fn accept(&mut self, order: Order, loan: i128) {
+        self.lend_to(&order, loan);
         let id = self.insert(order);
         self.update_hold_and_emit(id);
         self.begin(id);

@@ -40,7 +40,8 @@ impl Model {
     pub(super) fn activate(&mut self, id: OrderListId) {
         let list = self.lists[&id].clone();
         let mut orders: Vec<Order> = list.others.iter().map(|id| self.order(*id).clone()).collect();
-        if let Err((at, reason)) = self.check_activation(&mut orders) {
+        let checked = self.check_activation(&mut orders);
+        if let Err((at, reason)) = checked {
             let Order { id, request, .. } = orders[at];
             let OrderRequest { account, instrument, .. } = request;
             if reason == RejectReason::InsufficientBalance {
@@ -50,6 +51,7 @@ impl Model {
             self.emit(OrderRefused { order: id, account, instrument, reason });
             return self.expire(id, OrderStatus::Rejected, CloseReason::Refused);
         }
+        self.lend_to(&orders[0], checked.unwrap_or(0));
         for order in orders {
             let Order { id, request, pegged_price, .. } = order;
             let OrderRequest { account, instrument, quantity, .. } = request;
@@ -74,7 +76,7 @@ impl Model {
     }
 
     /// Sets the orders' final prices and quantities and checks them. The error has the failing order's index.
-    fn check_activation(&self, orders: &mut [Order]) -> Result<(), (usize, RejectReason)> {
+    fn check_activation(&self, orders: &mut [Order]) -> Result<i128, (usize, RejectReason)> {
         let paid: i128 = orders.iter().map(|order| order.held).sum();
         for (at, order) in orders.iter_mut().enumerate() {
             self.complete(order, paid).map_err(|reason| (at, reason))?;
@@ -86,11 +88,9 @@ impl Model {
         }
         let order = &orders[0];
         let check = || {
-            if !order.paid {
-                self.check_funds(order)?;
-            }
+            let loan = if order.paid { 0 } else { self.check_funds(order)? };
             self.check_would_trigger(order)?;
-            self.check_would_match(order)
+            self.check_would_match(order).map(|()| loan)
         };
         check().map_err(|reason| (0, reason))
     }

@@ -93,6 +93,7 @@ impl Model {
                 self.refresh_with_indication(id);
             }
         }
+        self.end_utc_lending_days(last);
         self.tick_futures(last);
     }
 

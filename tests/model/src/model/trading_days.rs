@@ -250,6 +250,7 @@ impl Model {
             close = self.instrument(id).last_trade.expect("it has opened");
         }
         let previous = DayPrices { date, open, close };
+        self.end_lending_day(id, date, next.date);
         self.emit(TradingDayEnded { instrument: id, prices: previous });
         self.fills.retain(|fill| fill.instrument != id);
         let day = TradingDay {

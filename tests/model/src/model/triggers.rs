@@ -30,6 +30,7 @@ impl Model {
         while self.events.len() <= EVENTS_MAX && self.run_next_algo() {
             self.process_trades();
         }
+        self.repay_loans();
     }
 
     fn process_trades(&mut self) {
@@ -73,10 +74,12 @@ impl Model {
         self.order_mut(id).location = OrderLocation::Running;
         if !kind.is_limit() && side == Side::Buy {
             // It held nothing while it waited.
-            let order = self.order(id);
-            if order.with_commission(self.dry_run(order).quote) > self.free(order) {
+            let order = self.order(id).clone();
+            let needed = order.with_commission(self.dry_run(&order).quote);
+            let Ok(loan) = self.check_need(&order, needed, Occasion::Trigger) else {
                 return self.expire(id, OrderStatus::Rejected, CloseReason::InsufficientBalance);
-            }
+            };
+            self.lend_to(&order, loan);
         }
         if self.order(id).terms.peg == PegPrice::None || self.peg_triggered(id) {
             self.run(id);
@@ -102,10 +105,11 @@ impl Model {
             self.expire(id, OrderStatus::Rejected, CloseReason::Refused);
             return false;
         }
-        if self.free(&order) + order.held < order.need() {
+        let Ok(loan) = self.check_need(&order, order.need() - order.held, Occasion::Trigger) else {
             self.expire(id, OrderStatus::Rejected, CloseReason::InsufficientBalance);
             return false;
-        }
+        };
+        self.lend_to(&order, loan);
         self.update_hold_and_emit(id);
         true
     }

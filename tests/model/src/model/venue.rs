@@ -181,11 +181,15 @@ impl Model {
 
     pub(super) fn define_account(&mut self, command: &DefineAccount) -> CheckResult {
         let DefineAccount { name, trade_group, permissions, .. } = *command;
-        if name.is_empty() || permissions & !account_permission::ALL != 0 {
+        let newer = if self.rules >= 21 { account_permission::SHORT_SALES } else { 0 };
+        if name.is_empty() || permissions & !(account_permission::ALL | newer) != 0 {
             return Err(RejectReason::InvalidDefinition);
         }
         let account = match self.find_account(&name) {
             Some(id) => {
+                if permissions & account_permission::SHORT_SALES == 0 && self.has_debts(id) {
+                    return Err(RejectReason::HasLoan);
+                }
                 let known = self.account(id);
                 if (known.trade_group, known.permissions) == (trade_group, permissions) {
                     return Err(RejectReason::NoChange);

@@ -2,6 +2,7 @@
 
 mod extended;
 mod fix;
+mod short_sales;
 mod stocks;
 
 use engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
@@ -41,6 +42,7 @@ pub struct RandomLog {
     futures: Option<Box<FuturesMarket>>,
     /// Set for a log of stocks: the trading date of each instrument, or 0.
     trading_dates: Option<Vec<u32>>,
+    has_short_sales: bool,
 }
 
 const SLOTS: u64 = 4;
@@ -106,6 +108,7 @@ impl RandomLog {
             now: SlotTracker::BEGINNING.0,
             futures: None,
             trading_dates: None,
+            has_short_sales: false,
         };
         // A history needs the newest rules, and can only be set before the first trade.
         if extended && seed % 4 == 1 {
@@ -155,6 +158,9 @@ impl RandomLog {
         };
         if self.trading_dates.is_some() {
             self.change_for_stocks(&mut step);
+            if self.has_short_sales {
+                self.change_for_short_sales(&mut step);
+            }
             // A gap in the numbers would reject a gateway's commands for whole trading days.
             return step;
         }

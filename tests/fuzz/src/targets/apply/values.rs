@@ -8,8 +8,9 @@ use crate::choices::Choices;
 
 pub(super) const ACCOUNTS: &[&str] = &["alice", "bob", "carol", "dave"];
 pub(super) const NAMES: &[&str] = &["a", "b", "c", "d", "e", "f", "", "ü"];
+/// The last one is a stock.
 pub(super) const SYMBOLS: &[(&str, &str, &str)] =
-    &[("BTCUSDT", "BTC", "USDT"), ("ETHBTC", "ETH", "BTC"), ("ETHUSDT", "ETH", "USDT")];
+    &[("BTCUSDT", "BTC", "USDT"), ("ETHBTC", "ETH", "BTC"), ("ETH", "ETH", "USDT")];
 
 /// Text that is known to fit.
 pub(super) fn text<const N: usize>(text: &str) -> Text<N> {

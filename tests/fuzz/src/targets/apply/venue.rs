@@ -6,7 +6,8 @@ impl Exchange {
     pub(super) fn venue_command(&mut self, choice: u8, choices: &mut Choices<'_>) -> Command {
         let envelope = Envelope::INTERNAL;
         match choice {
-            200..208 => self.transfer(choices).into(),
+            200..205 => self.transfer(choices).into(),
+            205..208 => lending_command(choices),
             208..214 => DefineInstrument { envelope, definition: redefined(choices) }.into(),
             214..226 => {
                 // Trading usually resumes, or nothing more would happen.
@@ -192,6 +193,37 @@ impl Exchange {
             asset: text(choices.pick(&["BTC", "ETH", "USDT", "USDT", futures::WALLET, "X", ""])),
             direction: choices.pick(TransferDirection::ALL),
             amount: Amount(amount),
+        }
+    }
+}
+
+fn lending_command(choices: &mut Choices<'_>) -> Command {
+    use protocol::short_sales::*;
+    let envelope = Envelope::INTERNAL;
+    let rates = [0, 1, 30_000_000, COMMISSION_RATE_MAX, u32::MAX];
+    match choices.below(5) {
+        0 => {
+            let rates = MarginRates {
+                initial: choices.pick(&rates),
+                maintenance_long: choices.pick(&rates),
+                maintenance_short: choices.pick(&rates),
+            };
+            SetMarginRates { envelope, rates }.into()
+        }
+        1 => {
+            let borrowable = Quantity(choices.extreme());
+            let terms = LendingTerms { fee_rate: choices.pick(&rates), borrowable };
+            SetLendingTerms { envelope, symbol: symbol(choices), terms }.into()
+        }
+        2 => {
+            let quantity = Quantity(choices.extreme());
+            RecallShares { envelope, symbol: symbol(choices), account: Text::EMPTY, quantity }
+                .into()
+        }
+        _ => {
+            let asset = text(choices.pick(&["ETH", "USDT", "BTC"]));
+            let borrowed = Amount(choices.extreme().into());
+            SetLoan { envelope, account: account_name(choices), asset, borrowed }.into()
         }
     }
 }

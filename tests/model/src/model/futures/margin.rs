@@ -95,6 +95,9 @@ impl Model {
     /// What may leave the free balance of any asset.
     pub(in crate::model) fn withdrawable(&self, account: AccountId, asset: AssetId) -> i128 {
         let free = self.balance(account, asset).free;
+        if self.may_sell_short(account) && !self.is_wallet(asset) {
+            return self.withdrawable_beside_loans(account, asset);
+        }
         if self.is_house(account) {
             return free;
         }

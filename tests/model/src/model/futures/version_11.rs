@@ -59,7 +59,9 @@ impl Model {
         };
         self.instrument_mut(instrument).definition.filters.present &=
             !(filter::NOTIONAL | filter::MIN_NOTIONAL | bands);
+        self.short_sales.is_restoring = true;
         let result = self.new_order(new.request, new.terms, details, false);
+        self.short_sales.is_restoring = false;
         self.instrument_mut(instrument).definition.filters.present = present;
         result
     }

@@ -1,0 +1,202 @@
+//! An account's positions in stocks, and the initial margin (docs/internals/rules-short-sales.md §53).
+
+use super::state::AccountStock;
+use crate::engine::{CheckResult, Engine, require};
+use crate::matching::market::Market;
+use crate::matching::order_index::OrderIndex;
+use crate::matching::slab::Phase;
+use crate::order_manager::ledger::Entry;
+use crate::order_manager::lists::Stage;
+use crate::order_manager::orders::Owner;
+use alloc::vec::Vec;
+use protocol::command::OrderRequest;
+use protocol::futures::mul_div;
+use protocol::short_sales::{StockMargin, StockPosition, own_price};
+use protocol::*;
+
+/// A new order, or the new form of an open one.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PlannedOrder {
+    pub(crate) account: AccountId,
+    pub(crate) side: Side,
+    /// Its [`own_price`].
+    pub(crate) price: Price,
+    pub(crate) quantity: Quantity,
+    /// It is a market order that trades now, and then is closed.
+    pub(crate) is_immediate: bool,
+    /// False for an order that has passed that check earlier.
+    pub(crate) needs_margin: bool,
+    /// The open order that does not count beside it; `NONE` for a new one.
+    pub(crate) replaces: OrderIndex,
+}
+
+impl Engine {
+    /// `position` is that of the order's stock, without the order.
+    pub(super) fn check_initial_margin(
+        &self,
+        order: &PlannedOrder,
+        mut position: StockPosition,
+        market: &Market,
+    ) -> CheckResult {
+        // The open orders may protect the same position, as a stop does.
+        let largest = position.open_orders(order.side).quantity.max(order.quantity.into());
+        if largest <= position.closable(order.side) {
+            return Ok(());
+        }
+        position.add_order(order.side, order.price, order.quantity);
+        let mut margin = self.margin_without(order.account, market.quote, market.id);
+        margin.add(&position);
+        let is_covered = margin.equity() >= margin.initial_margin(&self.short_sales.rates);
+        require(is_covered, RejectReason::InitialMargin)
+    }
+
+    /// The margin of an account that may sell short, with a new order on a stock.
+    pub fn margin_with_order(&self, request: &OrderRequest) -> Option<StockMargin> {
+        let market = self.venue.market(request.instrument).filter(|market| market.is_stock())?;
+        let quantity = match request.quantity_unit {
+            QuantityUnit::Base => request.quantity,
+            QuantityUnit::Quote => self.fit(request, market).ok()?.0.quantity,
+        };
+        let price = own_price(request.kind, request.price, request.stop_price);
+        let mut position = self.stock_position(request.account, market, OrderIndex::NONE);
+        position.add_order(request.side, price, quantity);
+        let mut margin = self.margin_without(request.account, market.quote, market.id);
+        margin.add(&position);
+        Some(margin)
+    }
+
+    /// The margin of an account that may sell short, in one currency.
+    pub fn stock_margin(&self, account: AccountId, currency: AssetId) -> StockMargin {
+        self.margin_without(account, currency, InstrumentId::NONE)
+    }
+
+    fn margin_without(
+        &self,
+        account: AccountId,
+        currency: AssetId,
+        left_out: InstrumentId,
+    ) -> StockMargin {
+        let mut margin = StockMargin::new(self.ledger.entry_or_empty(account, currency).net());
+        for stock in self.short_sales.stocks_of(account) {
+            let market = self.venue.market(stock.instrument).expect("the stock exists");
+            if market.quote == currency && market.id != left_out {
+                margin.add(&self.position_of(stock, market, OrderIndex::NONE));
+            }
+        }
+        margin
+    }
+
+    pub(super) fn stock_position(
+        &self,
+        account: AccountId,
+        market: &Market,
+        left_out: OrderIndex,
+    ) -> StockPosition {
+        match self.account_stock(account, market) {
+            Some(stock) => self.position_of(&stock, market, left_out),
+            None => StockPosition::new(Amount::ZERO, market.last_price().unwrap_or_default()),
+        }
+    }
+
+    #[inline(always)]
+    fn position_of(
+        &self,
+        stock: &AccountStock,
+        market: &Market,
+        left_out: OrderIndex,
+    ) -> StockPosition {
+        let price = market.last_price().unwrap_or_default();
+        let mut position = StockPosition::new(self.ledger.entry(stock.shares).net(), price);
+        let Some(owner) = stock.owner else { return position };
+        for index in self.orders.iter_of_owner(owner) {
+            let order = self.orders.get(index);
+            // A pending order is checked when it is activated, and only one order of a pair can trade.
+            if index == left_out || order.phase == Phase::Pending || self.is_second_of_pair(index) {
+                continue;
+            }
+            let price = own_price(order.kind, order.price, self.orders.cold(index).stop_price);
+            position.add_order(order.side, price, order.remaining);
+        }
+        position
+    }
+
+    fn is_second_of_pair(&self, index: OrderIndex) -> bool {
+        let id = self.orders.get(index).id;
+        self.list_of(index).is_some_and(|list| list.stage == Stage::Pair && list.pair()[1] == id)
+    }
+
+    /// What may leave the free balance of an account that may sell short.
+    #[cold]
+    pub(crate) fn withdrawable_beside_loans(&self, entry: &Entry) -> Amount {
+        let Entry { account, asset, balance, borrowed } = *entry;
+        let own = (balance.free - borrowed).max(Amount::ZERO);
+        let stock = self.stock_of(asset);
+        let currency = stock.map_or(asset, |market| market.quote);
+        if !self.has_loan_in(account, currency) {
+            return own;
+        }
+        let excess = self.stock_margin(account, currency).excess(&self.short_sales.rates);
+        let Some(market) = stock else { return own.min(excess) };
+        let Some(price) = market.last_price() else { return own };
+        own.min(Amount(mul_div(excess.0, SCALE.into(), price.0.into())))
+    }
+
+    /// Whether the account owes this currency, or shares that are quoted in it.
+    fn has_loan_in(&self, account: AccountId, currency: AssetId) -> bool {
+        let is_owed = |stock: &AccountStock| {
+            let market = self.venue.market(stock.instrument).expect("the stock exists");
+            market.quote == currency && !self.ledger.entry(stock.shares).borrowed.is_zero()
+        };
+        !self.ledger.entry_or_empty(account, currency).borrowed.is_zero()
+            || self.short_sales.stocks_of(account).iter().any(is_owed)
+    }
+
+    /// The stock whose shares this asset is.
+    pub(super) fn stock_of(&self, asset: AssetId) -> Option<&Market> {
+        let name = self.venue.assets.get((asset.0 as usize).checked_sub(1)?)?;
+        let instrument = self.venue.instrument_named(&Text::new(name.as_str()).ok()?)?;
+        self.venue.market(instrument).filter(|market| market.is_stock())
+    }
+
+    fn account_stock(&self, account: AccountId, market: &Market) -> Option<AccountStock> {
+        let shares = self.ledger.find(account, market.base)?;
+        let owner = self.orders.find_owner(Owner { account, instrument: market.id });
+        Some(AccountStock { instrument: market.id, shares, owner })
+    }
+
+    pub(super) fn find_stocks(&self, account: AccountId) -> Vec<AccountStock> {
+        let stocks = self.venue.markets.iter().filter(|market| market.is_stock());
+        stocks.filter_map(|market| self.account_stock(account, market)).collect()
+    }
+
+    /// Updates the account's list of stocks, after it may have got its first shares or its first order of this asset.
+    #[cold]
+    pub(crate) fn track_stock(&mut self, account: AccountId, asset: AssetId) {
+        if !self.may_sell_short(account) {
+            return;
+        }
+        let found = self.stock_of(asset).and_then(|market| self.account_stock(account, market));
+        let Some(stock) = found else { return };
+        let stocks = self.short_sales.stocks.entry(account).or_default();
+        match stocks.binary_search_by_key(&stock.instrument, |listed| listed.instrument) {
+            Ok(index) => stocks[index] = stock,
+            Err(index) => stocks.insert(index, stock),
+        }
+    }
+
+    /// Accounts can hold an asset before it is listed as a stock.
+    pub(crate) fn track_new_stock(&mut self, shares: AssetId) {
+        for account in Vec::from_iter(self.short_sales.stocks.keys().copied()) {
+            self.track_stock(account, shares);
+        }
+    }
+
+    /// Builds or drops the account's list of stocks, as its permission asks.
+    pub(crate) fn track_account(&mut self, account: AccountId) {
+        if self.may_sell_short(account) {
+            self.short_sales.stocks.insert(account, self.find_stocks(account));
+        } else {
+            self.short_sales.stocks.remove(&account);
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! Short sales of stocks (docs/internals/rules-short-sales.md).
+//!
+//! A loan is credited to the free balance before an order holds it, so matching and settlement know nothing of loans.
+
+mod buy_ins;
+mod commands;
+mod day_end;
+mod loans;
+pub(crate) mod margin;
+mod snapshot;
+pub(crate) mod state;

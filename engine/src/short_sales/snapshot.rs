@@ -1,0 +1,137 @@
+//! Saves, loads, describes and checks the state of short sales.
+
+use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
+use crate::matching::market::Market;
+use crate::order_manager::ledger::Entry;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use protocol::record::encode;
+use protocol::short_sales::*;
+use protocol::*;
+
+impl Entry {
+    /// The event that gives a read model this debt.
+    pub(crate) fn loan(&self) -> Option<LoanChanged> {
+        let Entry { account, asset, borrowed, .. } = *self;
+        let cause = LoanCause::Set;
+        let loan = LoanChanged { account, asset, cause, change: borrowed, borrowed };
+        (!borrowed.is_zero()).then_some(loan)
+    }
+}
+
+impl Market {
+    /// `None` if it has the default terms.
+    pub(crate) fn lending_terms(&self) -> Option<LendingTermsSet> {
+        let set = LendingTermsSet { instrument: self.id, terms: self.lending };
+        (self.lending != LendingTerms::default()).then_some(set)
+    }
+}
+
+impl Engine {
+    /// Emits the rates and the terms that are not the default ones.
+    pub(crate) fn describe_lending(&self, out: &mut EventBuffer) {
+        self.changed_margin_rates().into_iter().for_each(|set| out.emit(set));
+        self.venue.markets.iter().filter_map(Market::lending_terms).for_each(|set| out.emit(set));
+    }
+
+    /// Appends the events that give a read model the loans and the buy-ins of this state.
+    pub fn describe_loans(&self, events: &mut Vec<Event>) {
+        for (asset, loans) in &self.short_sales.loans {
+            for account in &loans.borrowers {
+                events.extend(self.ledger.entry_or_empty(*account, *asset).loan().map(Event::from));
+            }
+        }
+        events.extend(self.short_sales.buy_ins.values().copied().map(Event::from));
+    }
+
+    pub fn margin_rates(&self) -> MarginRates {
+        self.short_sales.rates
+    }
+
+    pub fn borrowed(&self, account: AccountId, asset: AssetId) -> Amount {
+        self.ledger.entry_or_empty(account, asset).borrowed
+    }
+
+    fn changed_margin_rates(&self) -> Option<MarginRatesSet> {
+        let rates = self.short_sales.rates;
+        (rates != MarginRates::default()).then_some(MarginRatesSet { rates })
+    }
+
+    /// Saves the rates and the buy-ins. Terms are saved with their instruments, and loans with their balances.
+    pub(crate) fn save_short_sales(&self, out: &mut Vec<u8>) {
+        self.changed_margin_rates().iter().for_each(|set| encode(set, out));
+        self.short_sales.buy_ins.values().for_each(|buy_in| encode(buy_in, out));
+    }
+
+    pub(crate) fn is_short_sale_record(view: &RecordView<'_>) -> bool {
+        matches!(
+            view.kind,
+            MarginRatesSet::KIND | LendingTermsSet::KIND | LoanChanged::KIND | BuyInSet::KIND
+        )
+    }
+
+    /// Returns whether the record fits those before it.
+    pub(crate) fn load_short_sales(&mut self, view: &RecordView<'_>) -> Result<bool, RecordError> {
+        if view.is::<MarginRatesSet>() {
+            self.short_sales.rates = view.decode::<MarginRatesSet>()?.rates;
+            return Ok(self.short_sales.rates.is_valid());
+        }
+        if view.is::<LoanChanged>() {
+            let LoanChanged { account, asset, borrowed, .. } = view.decode()?;
+            let Some(row) = self.ledger.find(account, asset) else { return Ok(false) };
+            let lent = self.short_sales.loans.get(&asset).map_or(Amount::ZERO, |all| all.total);
+            let fits = borrowed > Amount::ZERO && borrowed <= Amount::MAX - lent;
+            if fits {
+                self.record_debt(row, borrowed);
+            }
+            return Ok(fits && self.may_sell_short(account));
+        }
+        if view.is::<LendingTermsSet>() {
+            let LendingTermsSet { instrument, terms } = view.decode()?;
+            if !self.venue.market(instrument).is_some_and(Market::is_stock) {
+                return Ok(false);
+            }
+            self.venue.market_mut(instrument).lending = terms;
+            return Ok(terms.borrowable.is_valid());
+        }
+        let buy_in: BuyInSet = view.decode()?;
+        let stock = self.venue.market(buy_in.instrument).filter(|market| market.is_stock());
+        let Some(market) = stock else { return Ok(false) };
+        Ok(self.short_sales.buy_ins.insert((buy_in.account, market.base), buy_in).is_none())
+    }
+
+    /// Returns a description of the first invariant that is violated.
+    pub(crate) fn check_short_sales(&self) -> Result<(), String> {
+        if !self.short_sales.due_for_check.is_empty() || !self.ledger.changed_debtors.is_empty() {
+            return Err("a command has left margins unchecked or loans unpaid".into());
+        }
+        for (asset, loans) in &self.short_sales.loans {
+            for account in &loans.borrowers {
+                let free = self.ledger.balance(*account, *asset).free;
+                if !free.is_zero() {
+                    return Err(format!(
+                        "account {account} owes asset {asset}, and has {free} free"
+                    ));
+                }
+            }
+        }
+        for ((account, shares), buy_in) in &self.short_sales.buy_ins {
+            let short = self.short_quantity(*account, *shares);
+            let is_own = self.orders.find(buy_in.order).is_none_or(|index| {
+                let order = self.orders.get(index);
+                order.account == *account && order.instrument == buy_in.instrument
+            });
+            if !is_own || buy_in.short_max < Amount::ZERO || short <= buy_in.short_max {
+                return Err(format!("{buy_in:?} is of a short position of {short}"));
+            }
+        }
+        for (account, stocks) in &self.short_sales.stocks {
+            if *stocks != self.find_stocks(*account) {
+                return Err(format!("the list of stocks of account {account} is outdated"));
+            }
+        }
+        Ok(())
+    }
+}

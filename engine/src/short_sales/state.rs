@@ -1,0 +1,45 @@
+//! The state of short sales. The debts themselves are in the ledger, and each stock's terms in its market.
+
+use crate::order_manager::ledger::Row;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+use protocol::short_sales::{BuyInSet, MarginRates};
+use protocol::{AccountId, Amount, AssetId, InstrumentId};
+
+#[derive(Debug, Default)]
+pub(crate) struct ShortSales {
+    pub(crate) rates: MarginRates,
+    /// By account, and by the asset of the stock's shares.
+    pub(super) buy_ins: BTreeMap<(AccountId, AssetId), BuyInSet>,
+    /// The accounts whose maintenance margin is due, each with a currency. Empty between commands.
+    pub(super) due_for_check: BTreeSet<(AccountId, AssetId)>,
+    /// Derived from the ledger: the loans of each asset that anybody has borrowed.
+    pub(super) loans: BTreeMap<AssetId, Loans>,
+    /// Derived from the ledger: the stocks of each account that may sell short, by instrument.
+    pub(super) stocks: BTreeMap<AccountId, Vec<AccountStock>>,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Loans {
+    pub(super) total: Amount,
+    pub(super) borrowers: BTreeSet<AccountId>,
+}
+
+/// A stock of which an account has had shares or orders.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct AccountStock {
+    pub(super) instrument: InstrumentId,
+    pub(super) shares: Row,
+    /// `None` if it has had no order.
+    pub(super) owner: Option<u32>,
+}
+
+impl ShortSales {
+    pub(super) fn borrowers_of(&self, asset: AssetId) -> Vec<AccountId> {
+        self.loans.get(&asset).into_iter().flat_map(|loans| &loans.borrowers).copied().collect()
+    }
+
+    pub(super) fn stocks_of(&self, account: AccountId) -> &[AccountStock] {
+        self.stocks.get(&account).map_or(&[], Vec::as_slice)
+    }
+}

@@ -1,0 +1,487 @@
+//! Loans, margin, borrow fees and buy-ins. (§51 to §55)
+
+use super::*;
+use protocol::RejectReason::*;
+use protocol::futures::mul_div;
+use protocol::instrument::{Symbol, filter};
+use protocol::short_sales::*;
+
+#[derive(Clone, Default)]
+pub(super) struct ShortSales {
+    rates: MarginRates,
+    terms: BTreeMap<InstrumentId, LendingTerms>,
+    debts: BTreeMap<(AccountId, AssetId), i128>,
+    /// By account and by the asset of the shares.
+    buy_ins: BTreeMap<(AccountId, AssetId), BuyInSet>,
+    /// The accounts and currencies whose maintenance margin this command has to check.
+    to_check: BTreeSet<(AccountId, AssetId)>,
+    /// Set while a revert places an order again.
+    pub(super) is_restoring: bool,
+}
+
+/// When an order asks for funds.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Occasion {
+    /// It is new, changed or activated.
+    Entry,
+    Trigger,
+}
+
+/// An account's figures in one currency. (§53)
+#[derive(Default)]
+struct Margin {
+    equity: i128,
+    long: i128,
+    short: i128,
+    exposure: i128,
+}
+
+fn require(holds: bool, reason: RejectReason) -> CheckResult {
+    if holds { Ok(()) } else { Err(reason) }
+}
+
+fn part_of(amount: i128, rate: u32) -> i128 {
+    mul_div(amount, rate.into(), SCALE.into())
+}
+
+fn value_of(shares: i128, price: Price) -> i128 {
+    let counted = shares.abs().min(Quantity::MAX.0.into());
+    shares.signum() * notional(price, Quantity(counted as u64)).0
+}
+
+impl Model {
+    // Commands. (§51)
+
+    pub(super) fn execute_short_sales(&mut self, command: &Command) -> CheckResult {
+        require(self.rules >= 21, UnknownRules)?;
+        match command {
+            Command::SetMarginRates(SetMarginRates { rates, .. }) => {
+                let all = [rates.initial, rates.maintenance_long, rates.maintenance_short];
+                let is_valid = all.iter().all(|rate| u64::from(*rate) <= SCALE);
+                require(is_valid && rates.initial != 0, InvalidDefinition)?;
+                require(*rates != self.short_sales.rates, NoChange)?;
+                self.short_sales.rates = *rates;
+                self.emit(MarginRatesSet { rates: *rates });
+            }
+            Command::SetLendingTerms(SetLendingTerms { symbol, terms, .. }) => {
+                let instrument = self.find_stock(symbol)?;
+                require(terms.borrowable <= Quantity::MAX, InvalidDefinition)?;
+                require(*terms != self.terms(instrument), NoChange)?;
+                self.short_sales.terms.insert(instrument, *terms);
+                self.emit(LendingTermsSet { instrument, terms: *terms });
+            }
+            Command::RecallShares(recall) => self.recall(recall)?,
+            Command::SetLoan(set) => {
+                let account = self.find_account(&set.account).ok_or(UnknownAccount)?;
+                let asset = self.find_asset(&set.asset).ok_or(UnknownAsset)?;
+                require(self.may_sell_short(account), NoShortSales)?;
+                let has_asset = |stock: &&Instrument| [stock.base, stock.quote].contains(&asset);
+                require(self.stocks().iter().any(has_asset), NotAStock)?;
+                require((0..=Quantity::MAX.0.into()).contains(&set.borrowed.0), InvalidAmount)?;
+                let change = set.borrowed.0 - self.debt(account, asset);
+                require(change != 0, NoChange)?;
+                self.change_debt(account, asset, change, LoanCause::Set);
+            }
+            _ => unreachable!("it is no command of short sales"),
+        }
+        Ok(())
+    }
+
+    fn recall(&mut self, recall: &RecallShares) -> CheckResult {
+        let instrument = self.find_stock(&recall.symbol)?;
+        let shares = self.instrument(instrument).base;
+        let mut borrowers = self.borrowers(shares);
+        if !recall.account.is_empty() {
+            let named = self.find_account(&recall.account).ok_or(UnknownAccount)?;
+            borrowers.retain(|account| *account == named);
+        }
+        require(!borrowers.is_empty(), NoLoan)?;
+        for account in borrowers {
+            let allowed = match self.short_sales.buy_ins.get(&(account, shares)) {
+                Some(buy_in) => buy_in.short_max.0,
+                None => self.debt(account, shares),
+            };
+            let kept =
+                if recall.quantity.is_zero() { 0 } else { allowed - i128::from(recall.quantity.0) };
+            self.expire_own(account, instrument, &[Side::Sell], CloseReason::Recall);
+            self.demand_buy_in(account, instrument, kept.max(0), BuyInCause::Recall);
+        }
+        Ok(())
+    }
+
+    fn find_stock(&self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
+        let id = self.instruments[self.find_instrument(symbol).ok_or(UnknownInstrument)?].id;
+        require(self.is_stock(id), NotAStock).map(|()| id)
+    }
+
+    fn is_stock(&self, id: InstrumentId) -> bool {
+        let definition = &self.instrument(id).definition;
+        definition.symbol.as_str() == definition.base.as_str() && !self.is_contract(id)
+    }
+
+    fn stocks(&self) -> Vec<&Instrument> {
+        self.instruments.iter().filter(|instrument| self.is_stock(instrument.id)).collect()
+    }
+
+    fn terms(&self, stock: InstrumentId) -> LendingTerms {
+        self.short_sales.terms.get(&stock).copied().unwrap_or_default()
+    }
+
+    pub(super) fn may_sell_short(&self, account: AccountId) -> bool {
+        self.account(account).permissions & account_permission::SHORT_SALES != 0
+    }
+
+    // Loans. (§52)
+
+    pub(super) fn debt(&self, account: AccountId, asset: AssetId) -> i128 {
+        self.short_sales.debts.get(&(account, asset)).copied().unwrap_or(0)
+    }
+
+    pub(super) fn has_debts(&self, account: AccountId) -> bool {
+        self.short_sales.debts.keys().any(|(debtor, _)| *debtor == account)
+    }
+
+    fn borrowers(&self, asset: AssetId) -> Vec<AccountId> {
+        let debts = self.short_sales.debts.keys();
+        debts.filter(|(_, owed)| *owed == asset).map(|(account, _)| *account).collect()
+    }
+
+    fn net(&self, account: AccountId, asset: AssetId) -> i128 {
+        let Balance { free, locked } = self.balance(account, asset);
+        free + locked - self.debt(account, asset)
+    }
+
+    fn venue_can_lend(&self, asset: AssetId, loan: i128) -> bool {
+        self.balance(AccountId::VENUE, asset).free - loan >= self.venue_floor(asset)
+    }
+
+    /// Returns the loan with which the order finds `needed` in its free balance.
+    pub(super) fn check_need(
+        &self,
+        order: &Order,
+        needed: i128,
+        occasion: Occasion,
+    ) -> Result<i128, RejectReason> {
+        let OrderRequest { account, instrument, side, kind, .. } = order.request;
+        let asset = self.held_asset(order);
+        let free = self.free(order);
+        if !self.may_sell_short(account) {
+            return require(needed <= free, InsufficientBalance).map(|()| 0);
+        }
+        if !self.is_stock(instrument) {
+            let is_funded = needed <= self.withdrawable(account, asset);
+            return require(is_funded, InsufficientBalance).map(|()| 0);
+        }
+        let is_checked = occasion == Occasion::Entry && !self.short_sales.is_restoring;
+        let loan = (needed - free).max(0);
+        let quantity = i128::from(order.remaining());
+        let position = self.net(account, self.instrument(instrument).base);
+        let closable = if side == Side::Buy { -position } else { position };
+        let others = self.counted_orders(account, instrument, order.id);
+        let same_side = others.iter().filter(|other| other.request.side == side);
+        let open: i128 = same_side.map(|other| i128::from(other.remaining())).sum();
+        if side == Side::Sell && loan > 0 {
+            let lent: i128 = self.borrowers(asset).iter().map(|id| self.debt(*id, asset)).sum();
+            let most = if is_checked { self.terms(instrument).borrowable } else { Quantity::MAX };
+            require(lent + loan <= most.0.into(), NotBorrowable)?;
+            require(!self.counted_price(order).is_zero(), NotBorrowable)?;
+            require(self.venue_can_lend(asset, loan), NotBorrowable)?;
+            require(!self.short_sales.buy_ins.contains_key(&(account, asset)), NotBorrowable)?;
+        }
+        if side == Side::Buy {
+            let trades_now = match occasion {
+                Occasion::Entry => {
+                    kind == OrderKind::Market && order.location != OrderLocation::Collected
+                }
+                Occasion::Trigger => !kind.is_limit(),
+            };
+            let covered = if trades_now { quantity } else { quantity + open };
+            let is_cover = covered <= closable.max(0) && self.venue_can_lend(asset, loan);
+            let own_cash = (free - self.debt(account, asset)).max(0);
+            require(is_cover || needed <= own_cash, InsufficientBalance)?;
+        }
+        let reduces = quantity <= closable && open <= closable;
+        if is_checked && !reduces {
+            let margin = self.margin(account, self.instrument(instrument).quote, Some(order));
+            let required = part_of(margin.exposure, self.short_sales.rates.initial);
+            require(margin.equity >= required, InitialMargin)?;
+        }
+        Ok(loan)
+    }
+
+    pub(super) fn lend_to(&mut self, order: &Order, loan: i128) {
+        self.lend(order.request.account, self.held_asset(order), loan);
+    }
+
+    fn lend(&mut self, account: AccountId, asset: AssetId, loan: i128) {
+        if loan > 0 {
+            self.change_debt(account, asset, loan, LoanCause::Borrowed);
+            self.pay_from_venue(account, asset, loan);
+        }
+    }
+
+    fn pay_from_venue(&mut self, account: AccountId, asset: AssetId, amount: i128) {
+        self.balance_mut(AccountId::VENUE, asset).free -= amount;
+        self.balance_mut(account, asset).free += amount;
+        self.emit_balance(account, asset);
+    }
+
+    fn change_debt(&mut self, account: AccountId, asset: AssetId, change: i128, cause: LoanCause) {
+        let borrowed = self.debt(account, asset) + change;
+        self.short_sales.debts.insert((account, asset), borrowed);
+        self.short_sales.debts.retain(|_, debt| *debt != 0);
+        let change = Amount(change);
+        self.emit(LoanChanged { account, asset, cause, change, borrowed: Amount(borrowed) });
+    }
+
+    pub(super) fn repay_loans(&mut self) {
+        for ((account, shares), buy_in) in self.short_sales.buy_ins.clone() {
+            if -self.net(account, shares) <= buy_in.short_max.0 {
+                self.short_sales.buy_ins.remove(&(account, shares));
+                if self.orders.contains_key(&buy_in.order) {
+                    self.expire(buy_in.order, OrderStatus::Expired, CloseReason::Exchange);
+                }
+                self.emit(BuyInEnded { account, instrument: buy_in.instrument });
+            }
+        }
+        for ((account, asset), debt) in self.short_sales.debts.clone() {
+            let repaid = debt.min(self.balance(account, asset).free);
+            if repaid > 0 {
+                self.change_debt(account, asset, -repaid, LoanCause::Repaid);
+                self.pay_from_venue(account, asset, -repaid);
+            }
+        }
+    }
+
+    // Margin. (§53)
+
+    fn counted_orders(&self, account: AccountId, stock: InstrumentId, but: OrderId) -> Vec<&Order> {
+        let mut orders = self.open_orders(account, Some(stock));
+        orders.retain(|order| {
+            let pair = self.lists.get(&order.list).filter(|list| list.stage == Stage::Pair);
+            let is_second = pair.is_some_and(|list| list.others[1] == order.id);
+            order.id != but && order.location != OrderLocation::Pending && !is_second
+        });
+        orders
+    }
+
+    fn counted_price(&self, order: &Order) -> Price {
+        let last = self.last_price(order.request.instrument).unwrap_or_default();
+        let prices = [order.price(), order.request.stop_price, last];
+        let own = prices.into_iter().find(|price| !price.is_zero()).unwrap_or_default();
+        if order.request.side == Side::Sell { own.max(last) } else { own }
+    }
+
+    /// `new` counts in place of an open order of its id.
+    fn margin(&self, account: AccountId, currency: AssetId, new: Option<&Order>) -> Margin {
+        let mut margin = Margin { equity: self.net(account, currency), ..Margin::default() };
+        for stock in self.stocks().into_iter().filter(|stock| stock.quote == currency) {
+            let position = self.net(account, stock.base);
+            let value = value_of(position, self.last_price(stock.id).unwrap_or_default());
+            margin.equity += value;
+            margin.long += value.max(0);
+            margin.short += (-value).max(0);
+            let replaced = new.map_or(OrderId::NONE, |new| new.id);
+            let mut orders = self.counted_orders(account, stock.id, replaced);
+            orders.extend(new.filter(|new| new.request.instrument == stock.id));
+            let mut exposure = value.abs();
+            for (side, sign) in [(Side::Buy, 1), (Side::Sell, -1)] {
+                let mut quantity = 0;
+                let mut sum = 0;
+                for order in orders.iter().filter(|order| order.request.side == side) {
+                    quantity += i128::from(order.remaining());
+                    sum += notional(self.counted_price(order), Quantity(order.remaining())).0;
+                }
+                if quantity > (-sign * position).max(0) {
+                    exposure = exposure.max(sign * value + sum);
+                }
+            }
+            margin.exposure += exposure;
+        }
+        margin
+    }
+
+    pub(super) fn withdrawable_beside_loans(&self, account: AccountId, asset: AssetId) -> i128 {
+        let own = (self.balance(account, asset).free - self.debt(account, asset)).max(0);
+        let stock = self.stocks().into_iter().find(|stock| stock.base == asset);
+        let currency = stock.map_or(asset, |stock| stock.quote);
+        let is_owed =
+            |stock: &&Instrument| stock.quote == currency && self.debt(account, stock.base) != 0;
+        if self.debt(account, currency) == 0 && !self.stocks().iter().any(is_owed) {
+            return own;
+        }
+        let margin = self.margin(account, currency, None);
+        let excess = margin.equity - part_of(margin.exposure, self.short_sales.rates.initial);
+        let price = stock.map_or(Some(Price(SCALE)), |stock| self.last_price(stock.id));
+        price.map_or(own, |price| own.min(mul_div(excess.max(0), SCALE.into(), price.0.into())))
+    }
+
+    // The end of a day. (§54)
+
+    pub(super) fn end_lending_day(&mut self, instrument: InstrumentId, date: u32, next_date: u32) {
+        if !self.is_stock(instrument) {
+            return;
+        }
+        let Instrument { base: shares, quote: asset, .. } = *self.instrument(instrument);
+        let price = self.last_price(instrument).unwrap_or_default();
+        let days = next_date.saturating_sub(date);
+        for account in self.borrowers(shares) {
+            let short = (-self.net(account, shares)).max(0);
+            let rate_days = i128::from(self.terms(instrument).fee_rate) * i128::from(days);
+            let fee = mul_div(value_of(short, price), rate_days, 360 * i128::from(SCALE));
+            if fee > 0 {
+                self.lend(account, asset, fee - self.balance(account, asset).free);
+                self.emit(BorrowFeeCharged {
+                    account,
+                    instrument,
+                    date,
+                    days,
+                    quantity: Amount(short),
+                    price,
+                    fee: Amount(fee),
+                    asset,
+                });
+                self.pay_from_venue(account, asset, -fee);
+            }
+        }
+        for account in [self.borrowers(shares), self.borrowers(asset)].concat() {
+            self.short_sales.to_check.insert((account, asset));
+        }
+    }
+
+    pub(super) fn end_utc_lending_days(&mut self, last_tick: Option<u64>) {
+        let today = (self.now / DAY_NS) as u32;
+        let date = last_tick.map_or(today, |last| (last / DAY_NS) as u32);
+        for instrument in self.instruments.clone() {
+            if instrument.day.is_none() && date != today {
+                self.end_lending_day(instrument.id, date, today);
+            }
+        }
+    }
+
+    /// What follows the consequences of a command that is no order.
+    pub(super) fn enforce_margins(&mut self, command: &Command) {
+        let to_check = std::mem::take(&mut self.short_sales.to_check);
+        if self.short_sales.debts.is_empty() {
+            return;
+        }
+        for (account, asset) in to_check {
+            self.check_maintenance(account, asset);
+        }
+        self.repay_loans();
+        let tries = matches!(
+            command,
+            Command::Tick(_)
+                | Command::RecallShares(_)
+                | Command::SetPhase(_)
+                | Command::LiftHalt(_)
+                | Command::SetInstrumentStatus(_)
+        );
+        if !tries || self.killed.contains(&AccountId::VENUE) {
+            return;
+        }
+        for key in Vec::from_iter(self.short_sales.buy_ins.keys().copied()) {
+            let Some(&buy_in) = self.short_sales.buy_ins.get(&key) else { continue };
+            if self.events.len() <= EVENTS_MAX && !self.orders.contains_key(&buy_in.order) {
+                self.buy_in(buy_in);
+            }
+        }
+    }
+
+    fn check_maintenance(&mut self, account: AccountId, asset: AssetId) {
+        let Margin { equity, long, short, .. } = self.margin(account, asset, None);
+        let rates = self.short_sales.rates;
+        let required =
+            part_of(long, rates.maintenance_long) + part_of(short, rates.maintenance_short);
+        if equity >= required {
+            return;
+        }
+        self.emit(MarginCalled {
+            account,
+            asset,
+            equity: Amount(equity),
+            required: Amount(required),
+        });
+        let stocks = self.stocks().into_iter().filter(|stock| stock.quote == asset);
+        for stock in Vec::from_iter(stocks.map(|stock| stock.id)) {
+            self.expire_own(account, stock, Side::ALL, CloseReason::MarginCall);
+            self.demand_buy_in(account, stock, 0, BuyInCause::MarginCall);
+        }
+    }
+
+    // Buy-ins. (§55)
+
+    fn expire_own(
+        &mut self,
+        account: AccountId,
+        stock: InstrumentId,
+        sides: &[Side],
+        reason: CloseReason,
+    ) {
+        let mut orders = self.open_orders(account, Some(stock));
+        let is_buy_in = |id| self.short_sales.buy_ins.values().any(|buy_in| buy_in.order == id);
+        orders.retain(|order| sides.contains(&order.request.side) && !is_buy_in(order.id));
+        for id in Vec::from_iter(orders.iter().map(|order| order.id)) {
+            if self.orders.contains_key(&id) {
+                self.expire(id, OrderStatus::Expired, reason);
+            }
+        }
+    }
+
+    fn demand_buy_in(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentId,
+        kept: i128,
+        cause: BuyInCause,
+    ) {
+        let shares = self.instrument(instrument).base;
+        let earlier = self.short_sales.buy_ins.get(&(account, shares));
+        if -self.net(account, shares) <= kept || earlier.is_some_and(|old| old.short_max.0 <= kept)
+        {
+            return;
+        }
+        let order = earlier.map_or(OrderId::NONE, |earlier| earlier.order);
+        let buy_in = BuyInSet { account, instrument, cause, short_max: Amount(kept), order };
+        self.short_sales.buy_ins.insert((account, shares), buy_in);
+        self.emit(buy_in);
+    }
+
+    fn buy_in(&mut self, buy_in: BuyInSet) {
+        let BuyInSet { account, instrument, short_max, .. } = buy_in;
+        let Instrument { base, quote, definition, .. } = *self.instrument(instrument);
+        let has_lots = definition.filters.has(filter::LOT_SIZE);
+        let step = if has_lots { definition.filters.lot_size.step.0.max(1) } else { 1 };
+        let lacking = (-self.net(account, base) - short_max.0).unsigned_abs();
+        let quantity = lacking.next_multiple_of(step.into()).min(Quantity::MAX.0.into());
+        let mut names =
+            (self.last_order + 1..).map(|id| Text::new(&format!("buy-in-{id}")).unwrap());
+        let is_free = |name: &_| self.find_by_client_order_id(account, instrument, name).is_none();
+        let request = OrderRequest {
+            account,
+            instrument,
+            kind: OrderKind::Market,
+            quantity: Quantity(quantity as u64),
+            client_order_id: names.find(is_free).unwrap(),
+            ..OrderRequest::EMPTY
+        };
+        let mut order = self.arriving(request, OrderTerms::NONE);
+        if !definition.status.accepts_orders() || self.find_upper(&mut order).is_err() {
+            return;
+        }
+        let needed = if definition.status.is_auction() {
+            order.need()
+        } else {
+            order.with_commission(self.dry_run(&order).quote)
+        };
+        let loan = (needed - self.free(&order)).max(0);
+        if needed == 0 || !self.venue_can_lend(quote, loan) {
+            return;
+        }
+        let placed = BuyInSet { order: OrderId(self.last_order + 1), ..buy_in };
+        self.short_sales.buy_ins.insert((account, base), placed);
+        self.emit(placed);
+        self.accept(order, loan);
+        self.run_triggers();
+    }
+}

@@ -1,0 +1,112 @@
+//! Random stock exchanges with short sales, fees, recalls, withdrawals and restarts.
+
+use std::collections::BTreeMap;
+
+use engine::Engine;
+use model::Pair;
+use protocol::*;
+use random_log::{RandomLog, Shape, slots};
+
+const SHAPES: [Shape; 3] = [
+    Shape { instruments: 1, accounts: 4, open_orders: 30, bad_per_mille: 10 },
+    Shape { instruments: 4, accounts: 4, open_orders: 60, bad_per_mille: 10 },
+    Shape { instruments: 8, accounts: 9, open_orders: 150, bad_per_mille: 30 },
+];
+
+/// Checks what an account's owner relies on, from the events alone.
+#[derive(Default)]
+struct Observer {
+    free: BTreeMap<(AccountId, AssetId), Amount>,
+    locked: BTreeMap<(AccountId, AssetId), Amount>,
+    debts: BTreeMap<(AccountId, AssetId), Amount>,
+    counts: BTreeMap<String, u32>,
+}
+
+impl Observer {
+    fn observe(&mut self, event: &Event) {
+        match event {
+            Event::BalanceChanged(balance) => {
+                assert!(balance.free.min(balance.locked) >= Amount::ZERO, "{balance:?}");
+                self.free.insert((balance.account, balance.asset), balance.free);
+                self.locked.insert((balance.account, balance.asset), balance.locked);
+            }
+            Event::LoanChanged(loan) => {
+                let debt = self.debts.entry((loan.account, loan.asset)).or_default();
+                *debt += loan.change;
+                assert_eq!(*debt, loan.borrowed, "{loan:?}");
+                self.count(loan.cause.as_str());
+            }
+            Event::BorrowFeeCharged(_) => self.count("fee"),
+            Event::MarginCalled(_) => self.count("margin call"),
+            Event::BuyInSet(buy_in) if buy_in.order != OrderId::NONE => {
+                self.count(buy_in.cause.as_str())
+            }
+            Event::BuyInEnded(_) => self.count("bought in"),
+            Event::CommandRefused(refused) => self.count(&format!("{:?}", refused.reason)),
+            Event::OrderClosed(closed) => self.count(&format!("{:?}", closed.reason)),
+            _ => {}
+        }
+    }
+
+    fn check_between_commands(&self, engine: &Engine) {
+        for (key, debt) in &self.debts {
+            let free = self.free.get(key).copied().unwrap_or_default();
+            assert!(debt.is_zero() || free.is_zero(), "{key:?} owes {debt}, and has {free} free");
+            assert_eq!(engine.borrowed(key.0, key.1), *debt, "{key:?}");
+        }
+    }
+
+    fn check_sums(&self, engine: &Engine) {
+        let mut sums = BTreeMap::<AssetId, Amount>::new();
+        for ((_, asset), amount) in self.free.iter().chain(&self.locked) {
+            *sums.entry(*asset).or_default() += *amount;
+        }
+        for (asset, sum) in sums {
+            assert_eq!(engine.balance(AccountId::VENUE, asset).0, -sum, "asset {asset}");
+        }
+    }
+
+    fn count(&mut self, case: &str) {
+        *self.counts.entry(case.to_owned()).or_default() += 1;
+    }
+}
+
+#[test]
+fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
+    let mut counts = BTreeMap::new();
+    for seed in 0..45 {
+        let mut log = RandomLog::short_sales(seed, SHAPES[seed as usize % SHAPES.len()]);
+        let mut pair = Pair::new();
+        let mut never_restarted = Engine::new();
+        let mut slots = slots();
+        let mut observer = Observer { counts, ..Observer::default() };
+        for sequence in (1..=8_500).map(Sequence) {
+            let (stamp, command) = slots.resolve(&log.next());
+            let events = pair.apply(stamp, &command);
+            let events = events.unwrap_or_else(|wrong| panic!("seed {seed}: {wrong}"));
+            let mut replayed = Vec::new();
+            never_restarted
+                .apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut replayed);
+            assert!(replayed == events, "seed {seed}, {sequence}");
+            for event in &events {
+                log.observe(event);
+                observer.observe(event);
+            }
+            observer.check_between_commands(&pair.engine);
+            if sequence.0.is_multiple_of(211) {
+                observer.check_sums(&pair.engine);
+                never_restarted.check_invariants();
+                let mut saved = Vec::new();
+                pair.engine.save(&mut saved);
+                pair.engine = Engine::load(&saved).unwrap();
+                assert_eq!(pair.engine.state_hash(), never_restarted.state_hash(), "seed {seed}");
+            }
+        }
+        counts = observer.counts;
+    }
+    let cases = "BORROWED, REPAID, SET, fee, margin call, MARGIN_CALL, RECALL, bought in, InitialMargin, \
+                 NotBorrowable, HasLoan, MarginCall, Recall";
+    for case in cases.split(", ") {
+        assert!(counts.get(case) >= Some(&20), "too few of {case:?} in {counts:?}");
+    }
+}
