@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 from releases import EXTERNAL_CHECK
-from support.exchange import reserved_port
+from support.exchange import two_reserved_ports
 from support.paths import ROOT
 
 COMMITS = [
@@ -25,6 +25,7 @@ def test_the_external_check_passes(binary):
     # The script checks each folder that has a cli.txt, so it would not notice a missing release.
     for commit in COMMITS:
         assert (EXTERNAL_CHECK.parent / commit / "cli.txt").exists()
-    with reserved_port() as port:
+    # The script gives FIX the next port.
+    with two_reserved_ports() as port:
         # It reads the packages' public names from the current folder.
         subprocess.run([sys.executable, EXTERNAL_CHECK, binary, str(port)], cwd=ROOT, timeout=900, check=True)

@@ -116,3 +116,19 @@ def reserved_port() -> Iterator[int]:
         reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         reservation.bind(("127.0.0.1", 0))
         yield reservation.getsockname()[1]
+
+
+@contextmanager
+def two_reserved_ports() -> Iterator[int]:
+    """Like `reserved_port`, and the port after it is reserved too."""
+    for _ in range(1000):
+        with reserved_port() as port, socket.socket() as second:
+            try:
+                # Without SO_REUSEADDR, this fails if any other socket has the port, also an outgoing connection.
+                second.bind(("127.0.0.1", port + 1))
+            except OSError:
+                continue
+            second.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            yield port
+            return
+    raise OSError("no two adjacent ports are free")
