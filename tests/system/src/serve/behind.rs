@@ -2,6 +2,7 @@
 //! logs begin receives a snapshot and then works like any other.
 
 use std::fs;
+use std::io::Write;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
@@ -17,7 +18,7 @@ use super::child::{Server, Setting, with_small_disk};
 use super::cluster::{
     begin, cluster_status, copy_key, is_ready, leader, peer_addresses, setting, start_all, three,
 };
-use super::http::Http;
+use super::http::{Http, rest};
 
 /// Orders between two snapshots.
 const ORDERS: usize = 150;
@@ -140,16 +141,23 @@ fn readyz_names_a_disk_that_is_too_full_for_the_snapshot() {
     // The disk is filled after the node has opened its logs, and before it learns that it is behind.
     servers.iter_mut().for_each(|server| server.process.signal(Signal::STOP));
     let process = late.spawn_with(&mut launcher);
+    // The node closes its port for a moment when it finds that it is behind, so any request can fail.
     let says = |words: &str| {
-        let url = format!("http://{}", port.address);
-        std::net::TcpStream::connect(port.address).is_ok()
-            && Http::new(&url).get("/readyz").text.contains(words)
+        let response = rest(&format!("http://{}", port.address)).request("GET", "/readyz", &[], "");
+        response.is_ok_and(|response| String::from_utf8_lossy(&response.body).contains(words))
     };
     until("the node runs alone", || says("no majority"));
     let filler = format!("/proc/{}/root{}/filler", process.id(), late.data().display());
-    fs::write(&filler, vec![1; 33 << 20]).unwrap_err();
+    let mut file = fs::File::create(&filler).unwrap();
+    let bytes = vec![1; 33 << 20];
+    file.write_all(&bytes).unwrap_err();
     servers.iter_mut().for_each(|server| server.process.signal(Signal::CONT));
-    until("the cause", || says("a fetched snapshot cannot be saved"));
+    until("the cause", || {
+        // The node frees some space when it removes a file that it could not finish.
+        file.write_all(&bytes).unwrap_err();
+        says("a fetched snapshot cannot be saved")
+    });
+    drop(file);
     fs::remove_file(&filler).unwrap();
     until("the node is ready", || says(r#""state":"ready""#));
 }
