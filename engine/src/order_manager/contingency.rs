@@ -438,6 +438,7 @@ impl Engine {
             }
             Err((at, reason)) => return self.reject(indexes[at], reason, out),
         }
+        self.short_sales.forget_valuation(list.account, list.instrument);
         for (index, draft) in indexes.iter().zip(&drafts) {
             self.set_activated(*index, draft, out);
         }

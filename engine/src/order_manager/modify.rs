@@ -109,6 +109,7 @@ impl Engine {
             *self.orders.get(index);
         let Conditions { stop_price, time_in_force, details } = new;
         if stop_price != old.stop_price {
+            self.short_sales.forget_valuation(account, instrument);
             let stops = &mut self.venue.market_mut(instrument).stops;
             stops.remove(kind.fires_on_rise(side), old.stop_price, order);
             stops.insert(kind.fires_on_rise(side), stop_price, order, index);

@@ -97,6 +97,7 @@ impl Engine {
         self.short_sales.buy_ins.insert((account, market.base), buy_in);
         out.emit(buy_in);
         self.lend_for_order(account, instrument, Side::Buy, loan, out);
+        self.short_sales.forget_valuation(account, instrument);
         let index = self.accept(&draft, owner, OrderListId::NONE, out);
         self.hold_and_begin(index, out);
         Some(())

@@ -32,6 +32,7 @@ impl Engine {
             let is_funded = needed <= self.withdrawable(order.account, asset);
             return require(is_funded, RejectReason::InsufficientBalance).map(|()| Amount::ZERO);
         }
+        self.short_sales.forget_valuation(order.account, market.id);
         let position = self.stock_position(order.account, market, order.replaces);
         let Entry { balance, borrowed, .. } = self.ledger.entry_or_empty(order.account, asset);
         let loan = (needed - balance.free).max(Amount::ZERO);

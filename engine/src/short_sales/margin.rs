@@ -1,6 +1,6 @@
 //! An account's positions in stocks, and the initial margin (docs/internals/rules-short-sales.md §53).
 
-use super::state::AccountStock;
+use super::state::{AccountStock, Valuation};
 use crate::engine::{CheckResult, Engine, require};
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
@@ -9,6 +9,7 @@ use crate::order_manager::ledger::Entry;
 use crate::order_manager::lists::Stage;
 use crate::order_manager::orders::Owner;
 use alloc::vec::Vec;
+use core::cell::Cell;
 use protocol::command::OrderRequest;
 use protocol::futures::mul_div;
 use protocol::short_sales::{StockMargin, StockPosition, own_price};
@@ -77,13 +78,39 @@ impl Engine {
         left_out: InstrumentId,
     ) -> StockMargin {
         let mut margin = StockMargin::new(self.ledger.entry_or_empty(account, currency).net());
+        let mut net_value = Amount::ZERO;
         for stock in self.short_sales.stocks_of(account) {
             let market = self.venue.market(stock.instrument).expect("the stock exists");
             if market.quote == currency && market.id != left_out {
-                margin.add(&self.position_of(stock, market, OrderIndex::NONE));
+                let Valuation { value, exposure, .. } = self.valuation(stock, market);
+                net_value += value;
+                margin.long_value += value.max(Amount::ZERO);
+                margin.exposure += exposure;
             }
         }
+        margin.short_value = margin.long_value - net_value;
         margin
+    }
+
+    #[inline(always)]
+    pub(super) fn valuation(&self, stock: &AccountStock, market: &Market) -> Valuation {
+        let price = market.last_price().unwrap_or_default();
+        let quantity = self.ledger.entry(stock.shares).net();
+        let open = stock.owner.map_or([Amount::ZERO; 2], |owner| self.orders.owned(owner).open);
+        let open_quantity = open[0] + open[1];
+        if let Some(cached) = stock.cached.get()
+            && cached.price == price
+            && cached.quantity == quantity
+            && cached.open_quantity == open_quantity
+        {
+            return cached;
+        }
+        let position = self.position_of(stock, market, OrderIndex::NONE);
+        let value = position.value();
+        let valuation =
+            Valuation { price, quantity, open_quantity, value, exposure: position.exposure() };
+        stock.cached.set(Some(valuation));
+        valuation
     }
 
     pub(super) fn stock_position(
@@ -98,7 +125,7 @@ impl Engine {
         }
     }
 
-    #[inline(always)]
+    #[inline(never)]
     fn position_of(
         &self,
         stock: &AccountStock,
@@ -161,7 +188,7 @@ impl Engine {
     fn account_stock(&self, account: AccountId, market: &Market) -> Option<AccountStock> {
         let shares = self.ledger.find(account, market.base)?;
         let owner = self.orders.find_owner(Owner { account, instrument: market.id });
-        Some(AccountStock { instrument: market.id, shares, owner })
+        Some(AccountStock { instrument: market.id, shares, owner, cached: Cell::new(None) })
     }
 
     pub(super) fn find_stocks(&self, account: AccountId) -> Vec<AccountStock> {

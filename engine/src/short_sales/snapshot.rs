@@ -1,5 +1,6 @@
 //! Saves, loads, describes and checks the state of short sales.
 
+use super::state::{AccountStock, Valuation};
 use crate::engine::Engine;
 use crate::event_buffer::EventBuffer;
 use crate::matching::market::Market;
@@ -128,7 +129,12 @@ impl Engine {
             }
         }
         for (account, stocks) in &self.short_sales.stocks {
-            if *stocks != self.find_stocks(*account) {
+            let describe = |stock: &AccountStock| {
+                let market = self.venue.market(stock.instrument).expect("the stock exists");
+                let Valuation { value, exposure, .. } = self.valuation(stock, market);
+                (stock.instrument, stock.shares, stock.owner, value, exposure)
+            };
+            if !stocks.iter().map(describe).eq(self.find_stocks(*account).iter().map(describe)) {
                 return Err(format!("the list of stocks of account {account} is outdated"));
             }
         }

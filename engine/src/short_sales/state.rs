@@ -3,8 +3,9 @@
 use crate::order_manager::ledger::Row;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
+use core::cell::Cell;
 use protocol::short_sales::{BuyInSet, MarginRates};
-use protocol::{AccountId, Amount, AssetId, InstrumentId};
+use protocol::{AccountId, Amount, AssetId, InstrumentId, Price};
 
 #[derive(Debug, Default)]
 pub(crate) struct ShortSales {
@@ -26,12 +27,27 @@ pub(super) struct Loans {
 }
 
 /// A stock of which an account has had shares or orders.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) struct AccountStock {
     pub(super) instrument: InstrumentId,
     pub(super) shares: Row,
     /// `None` if it has had no order.
     pub(super) owner: Option<u32>,
+    /// Saves a margin check from visiting the open orders of all stocks.
+    pub(super) cached: Cell<Option<Valuation>>,
+}
+
+/// A position's part in the margin, and the state in which it was computed.
+///
+/// **Invariant:** it is dropped before an order is added, grows or gets another price. Every other change of an order
+/// lowers `open_quantity`.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Valuation {
+    pub(super) price: Price,
+    pub(super) quantity: Amount,
+    pub(super) open_quantity: Amount,
+    pub(super) value: Amount,
+    pub(super) exposure: Amount,
 }
 
 impl ShortSales {
@@ -41,5 +57,13 @@ impl ShortSales {
 
     pub(super) fn stocks_of(&self, account: AccountId) -> &[AccountStock] {
         self.stocks.get(&account).map_or(&[], Vec::as_slice)
+    }
+
+    /// Drops the cached valuation of a position, whose orders are about to change.
+    pub(crate) fn forget_valuation(&self, account: AccountId, instrument: InstrumentId) {
+        let stocks = self.stocks_of(account);
+        if let Ok(index) = stocks.binary_search_by_key(&instrument, |stock| stock.instrument) {
+            stocks[index].cached.set(None);
+        }
     }
 }

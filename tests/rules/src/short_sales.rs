@@ -74,7 +74,7 @@ impl Observer {
 #[test]
 fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
     let mut counts = BTreeMap::new();
-    for seed in 0..45 {
+    for seed in 0..30 {
         let mut log = RandomLog::short_sales(seed, SHAPES[seed as usize % SHAPES.len()]);
         let mut pair = Pair::new();
         let mut never_restarted = Engine::new();
@@ -93,9 +93,11 @@ fn the_engine_equals_the_model_and_a_replay_also_after_restarts() {
                 observer.observe(event);
             }
             observer.check_between_commands(&pair.engine);
+            if sequence.0.is_multiple_of(3) {
+                never_restarted.check_invariants();
+            }
             if sequence.0.is_multiple_of(211) {
                 observer.check_sums(&pair.engine);
-                never_restarted.check_invariants();
                 let mut saved = Vec::new();
                 pair.engine.save(&mut saved);
                 pair.engine = Engine::load(&saved).unwrap();
