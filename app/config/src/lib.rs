@@ -20,6 +20,7 @@ mod fix_senders;
 pub mod generated;
 pub mod history;
 pub mod import;
+mod instrument_fields;
 mod instrument_table;
 mod key;
 pub mod local;
@@ -33,6 +34,7 @@ mod source;
 mod spot_options;
 pub mod synthetic;
 pub mod venue;
+mod venue_limits;
 
 #[cfg(test)]
 mod tests;

@@ -4,6 +4,7 @@
 //! fails the plan, with the line of the file.
 
 use super::contract::{DEFAULT_RATES, DEMO_WALLET, INSURANCE_ACCOUNT, collision};
+use super::instrument_fields::instrument_fields;
 use super::key::Material;
 use super::local::IDEMPOTENCY_WINDOW;
 use super::rules::{risk_text, rules_fields};
@@ -12,9 +13,7 @@ use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimi
 use super::{Account, Config, calendar, fix_senders, history, names};
 use engine::RULES_VERSION;
 use gateway_core::calendar::Schedule;
-use gateway_core::exchange_info::shape::{
-    CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
-};
+use gateway_core::exchange_info::shape::{FILTERS, decimal_text};
 use gateway_core::state::fix_senders::FixSenders;
 use gateway_core::state::limits::RULES_PER_KIND_MAX;
 use node::seal::Sealer;
@@ -25,8 +24,8 @@ use protocol::futures::{ContractDefinition, DefineContract};
 use protocol::instrument::{AssetName, Symbol};
 use protocol::price_model::PriceModel;
 use protocol::{
-    Amount, Bytes, Command, Envelope, FeeScope, InstrumentDefinition, KeyKind, OrderKind,
-    RateLimitKind, StpMode, TransferDirection,
+    Amount, Bytes, Command, Envelope, FeeScope, InstrumentDefinition, KeyKind, RateLimitKind,
+    TransferDirection,
 };
 use std::collections::BTreeMap;
 use std::fmt;
@@ -752,33 +751,4 @@ fn contract_fields(it: &ContractDefinition) -> [(String, String); 6] {
         ("brackets", brackets.collect::<Vec<_>>().join(", ")),
     ]
     .map(|(key, value)| (key.to_owned(), value))
-}
-
-/// All changeable fields of an instrument, as text, always in the same order.
-fn instrument_fields(it: &InstrumentDefinition) -> Vec<(String, String)> {
-    let mut settings = Vec::new();
-    let mut put = |key: &str, value: String| settings.push((key.to_string(), value));
-    for precision in PRECISIONS {
-        put(&snake_case(precision.json), (precision.get)(it).to_string());
-    }
-    put("order_types", OrderKind::names(it.order_kinds).join(" "));
-    for capability in CAPABILITIES {
-        put(&snake_case(capability.json), (it.flags & capability.bit != 0).to_string());
-    }
-    put("permissions", permission_names(it.permissions).join(" "));
-    put("default_self_trade_prevention_mode", it.default_stp_mode.to_string());
-    let modes = StpMode::names(it.allowed_stp_modes).join(" ");
-    put("allowed_self_trade_prevention_modes", modes);
-    put("reference_price", decimal_text(u128::from(it.reference_price.0)));
-    for shape in FILTERS {
-        for field in shape.fields {
-            let value = match it.filters.has(shape.bit) {
-                true => field.kind.text((field.get)(&it.filters)),
-                false => "none".to_string(),
-            };
-            put(&format!("{}.{}", shape.key(), snake_case(field.json)), value);
-        }
-    }
-    put("other_filters", String::from_utf8_lossy(it.other_filters.as_bytes()).into_owned());
-    settings
 }

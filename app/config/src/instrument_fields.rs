@@ -1,0 +1,35 @@
+//! The fields of an instrument as text, which a plan compares and prints.
+
+use gateway_core::exchange_info::shape::{
+    CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
+};
+use protocol::{InstrumentDefinition, OrderKind, StpMode};
+
+/// All changeable fields of an instrument, as text, always in the same order.
+pub(crate) fn instrument_fields(it: &InstrumentDefinition) -> Vec<(String, String)> {
+    let mut settings = Vec::new();
+    let mut put = |key: &str, value: String| settings.push((key.to_string(), value));
+    for precision in PRECISIONS {
+        put(&snake_case(precision.json), (precision.get)(it).to_string());
+    }
+    put("order_types", OrderKind::names(it.order_kinds).join(" "));
+    for capability in CAPABILITIES {
+        put(&snake_case(capability.json), (it.flags & capability.bit != 0).to_string());
+    }
+    put("permissions", permission_names(it.permissions).join(" "));
+    put("default_self_trade_prevention_mode", it.default_stp_mode.to_string());
+    let modes = StpMode::names(it.allowed_stp_modes).join(" ");
+    put("allowed_self_trade_prevention_modes", modes);
+    put("reference_price", decimal_text(u128::from(it.reference_price.0)));
+    for shape in FILTERS {
+        for field in shape.fields {
+            let value = match it.filters.has(shape.bit) {
+                true => field.kind.text((field.get)(&it.filters)),
+                false => "none".to_string(),
+            };
+            put(&format!("{}.{}", shape.key(), snake_case(field.json)), value);
+        }
+    }
+    put("other_filters", String::from_utf8_lossy(it.other_filters.as_bytes()).into_owned());
+    settings
+}
