@@ -29,6 +29,9 @@ pub(super) enum Item {
     /// With the symbol or the account's name; empty for the venue.
     Fees(FeeScope, Text<32>),
     BnbBurn(AccountName),
+    ShortSales(AccountName),
+    Lending(Symbol),
+    Margin,
 }
 
 impl Item {
@@ -45,6 +48,9 @@ impl Item {
             Item::Filters(symbol) => format!("filters\0{symbol}"),
             Item::Fees(scope, name) => format!("fees\0{}\0{name}", scope as u8),
             Item::BnbBurn(name) => format!("bnb_burn\0{name}"),
+            Item::ShortSales(name) => format!("short_sales\0{name}"),
+            Item::Lending(symbol) => format!("lending\0{symbol}"),
+            Item::Margin => "margin".to_owned(),
         };
         hash_bytes(name.as_bytes(), 0)
     }

@@ -18,6 +18,7 @@ use protocol::hash::hash_bytes;
 use protocol::instrument::Symbol;
 use protocol::mirror::MirrorPolicy;
 use protocol::rules::RULES_BNB;
+use protocol::short_sales::MarginRates;
 use protocol::{Command, Envelope, FeeScope, InstrumentDefinition, InstrumentStatus, KeyKind};
 
 use super::admin_changes::{AdminChanges, Item};
@@ -69,6 +70,9 @@ impl<'a> Changes<'a> {
         venue.accounts.iter_mut().try_for_each(|it| self.account(it))?;
         venue.risk.iter_mut().try_for_each(|it| self.risk(it))?;
         venue.fees.iter_mut().try_for_each(|it| self.fees(it))?;
+        if let Some(margin) = &mut venue.margin {
+            margin.rates = self.margin(margin.rates)?;
+        }
         for configured in std::mem::take(&mut venue.keys) {
             for key in configured.complete(self.sealer, self.state)? {
                 venue.keys.extend(self.key(&key)?);
@@ -135,6 +139,11 @@ impl<'a> Changes<'a> {
                 [volatility_band, volatility_minutes, volatility_auction_s]
             ));
         }
+        if let Some(file) = wanted.lending {
+            let state = if current.is_some() { self.state.lending_terms(&symbol) } else { file };
+            let item = Item::Lending(symbol);
+            wanted.lending = Some(merge!(self, item, file, state, [fee_rate], [borrowable.0]));
+        }
         if let Some(file) = wanted.calendar {
             let state = Schedule::of(
                 self.state.calendars.get(&symbol),
@@ -147,6 +156,19 @@ impl<'a> Changes<'a> {
             self.note_kept(item, !is_changed);
         }
         Ok(())
+    }
+
+    fn margin(&mut self, file: MarginRates) -> Result<MarginRates> {
+        let state = if self.state.rules.is_some() { self.state.margin_rates } else { file };
+        Ok(merge!(
+            self,
+            Item::Margin,
+            file,
+            state,
+            [initial],
+            [maintenance_long],
+            [maintenance_short]
+        ))
     }
 
     fn filters(&mut self, wanted: &mut InstrumentDefinition) -> Result<()> {
@@ -185,9 +207,18 @@ impl<'a> Changes<'a> {
             wanted.bnb_burn = is_changed.then_some(file);
             self.note_kept(item, !is_changed);
         }
+        if let Some(file) = wanted.short_sales {
+            let current = self.state.accounts.get(&wanted.name);
+            let is_same = current.is_none_or(|account| account.may_sell_short() == file);
+            let item = Item::ShortSales(wanted.name);
+            let [is_changed] = self.changed(item, [checksum(&[file.into()])], is_same)?;
+            wanted.short_sales = is_changed.then_some(file);
+            self.note_kept(item, !is_changed);
+        }
         let mut state = wanted.clone();
         if let Some(current) = self.state.accounts.get(&wanted.name) {
-            (state.trade_group, state.permissions) = (current.trade_group, current.permissions);
+            state.trade_group = current.trade_group;
+            state.permissions = current.permissions & !account_permission::SHORT_SALES;
         }
         let item = Item::Account(wanted.name);
         *wanted = merge!(self, item, wanted.clone(), state, [trade_group], [permissions]);
@@ -329,13 +360,12 @@ impl<'a> Changes<'a> {
 
     /// Whether an item that was never recorded must be new in the file, or else cannot have been set otherwise.
     fn is_new_in_file(&self, item: Item) -> bool {
-        match item.is_of_version_5() {
-            true => {
-                self.state.rules < Some(RULES_BNB)
-                    || self.state.configuration.contains_key(&COMPLETE_VERSION_5)
-            }
-            false => self.is_complete(),
+        if item.is_of_version_5() {
+            return self.state.rules < Some(RULES_BNB)
+                || self.state.configuration.contains_key(&COMPLETE_VERSION_5);
         }
+        // Every release that has these records them.
+        matches!(item, Item::ShortSales(_) | Item::Lending(_) | Item::Margin) || self.is_complete()
     }
 
     fn is_complete(&self) -> bool {

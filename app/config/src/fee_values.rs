@@ -28,7 +28,7 @@ pub(crate) fn is_quote_asset(item: &Item<'_, '_>) -> Result<bool> {
 }
 
 /// Reads `"0.001"` or `"0.1%"`.
-fn rate_units(item: &Item<'_, '_>) -> Result<u128> {
+pub(crate) fn rate_units(item: &Item<'_, '_>) -> Result<u128> {
     let Some(percent) = item.text("").ok().and_then(|text| text.strip_suffix('%')) else {
         return item.number(Kind::Decimal);
     };
@@ -41,7 +41,7 @@ fn rate_units(item: &Item<'_, '_>) -> Result<u128> {
     }
 }
 
-fn rate(item: &Item<'_, '_>) -> Result<u32> {
+pub(crate) fn rate(item: &Item<'_, '_>) -> Result<u32> {
     let units = item.noted(rate_units)?;
     match u32::try_from(units) {
         Ok(rate) if rate <= COMMISSION_RATE_MAX => Ok(rate),

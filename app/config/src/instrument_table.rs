@@ -8,13 +8,14 @@ use protocol::InstrumentDefinition;
 use protocol::command::TradingRules;
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
+use protocol::short_sales::LendingTerms;
 
 use super::filters::filters;
 use super::generated::Prices;
 use super::reader::{Item, Result, Section};
 use super::source::Source;
 use super::spot_options::{instrument_options, self_trade_prevention};
-use super::{calendar, generated, history, rules};
+use super::{calendar, generated, history, rules, short_sales};
 
 const NAME_LENGTH_MAX: usize = 100;
 
@@ -29,6 +30,8 @@ pub struct Instrument {
     pub trading: Option<TradingRules>,
     /// `None` keeps the current calendar.
     pub calendar: Option<Schedule>,
+    /// `None` keeps the current terms.
+    pub lending: Option<LendingTerms>,
     /// A new instrument begins in the status that its calendar has at that time.
     pub begins_in_phase: bool,
     /// The seed of the synthetic history that the instrument gets when it is first defined.
@@ -57,6 +60,7 @@ impl Instrument {
             status_given: false,
             trading: None,
             calendar: None,
+            lending: None,
             begins_in_phase: false,
             history_seed: None,
             prices: Prices::NotGiven,
@@ -151,6 +155,7 @@ fn instrument(mut section: Section<'_, '_>, symbol: Symbol, base: AssetName) -> 
     let trading =
         section.take("trading").map(|item| rules::trading(item.section()?)).transpose()?;
     let calendar = section.take("calendar").map(|item| calendar::read(&item)).transpose()?;
+    let lending = short_sales::read_lending(&mut section, &definition)?;
     let history_seed = history::seed(&mut section, &definition)?;
     let prices = generated::read(&mut section, &definition, calendar.as_ref())?;
     section.finish()?;
@@ -160,6 +165,7 @@ fn instrument(mut section: Section<'_, '_>, symbol: Symbol, base: AssetName) -> 
         begins_in_phase: status.is_none(),
         trading,
         calendar,
+        lending,
         history_seed,
         prices,
         ..Instrument::new(definition, source)

@@ -30,6 +30,7 @@ pub mod plan;
 mod reader;
 mod removed;
 mod rules;
+mod short_sales;
 mod source;
 mod spot_options;
 pub mod synthetic;
@@ -63,7 +64,7 @@ use cli_support::open::Kind;
 pub const CONFIG_BYTES_MAX: u64 = 64 << 20;
 
 /// The tables of a file, other than those of local settings.
-const TABLES: [&str; 11] = [
+const TABLES: [&str; 12] = [
     "venue",
     "instrument_defaults",
     "instrument",
@@ -72,6 +73,7 @@ const TABLES: [&str; 11] = [
     "account",
     "deposit",
     "fees",
+    "margin",
     "rate_limit",
     "risk",
     "fault",

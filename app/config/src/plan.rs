@@ -8,6 +8,7 @@ use super::instrument_fields::instrument_fields;
 use super::key::Material;
 use super::local::IDEMPOTENCY_WINDOW;
 use super::rules::{risk_text, rules_fields};
+use super::short_sales::{lending_step, margin_step};
 use super::source::{ConfigError, Source};
 use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
 use super::{Account, Config, calendar, fix_senders, history, names};
@@ -17,7 +18,7 @@ use gateway_core::exchange_info::shape::{FILTERS, decimal_text};
 use gateway_core::state::fix_senders::FixSenders;
 use gateway_core::state::limits::RULES_PER_KIND_MAX;
 use node::seal::Sealer;
-use node::venue::{KeyState, Rates, VenueState};
+use node::venue::{AccountState, KeyState, Rates, VenueState};
 use protocol::command::*;
 use protocol::event::TransferExecuted;
 use protocol::futures::{ContractDefinition, DefineContract};
@@ -201,6 +202,16 @@ fn compare(
         instrument.history_seed.iter().for_each(|seed| planner.history(instrument, *seed));
         instrument.trading.iter().for_each(|rules| planner.trading(symbol, *rules));
         instrument.calendar.iter().for_each(|calendar| planner.calendar(instrument, calendar));
+        if let Some((command, text)) =
+            instrument.lending.and_then(|terms| lending_step(symbol, terms, state))
+        {
+            planner.propose(command, text);
+        }
+    }
+    if let Some(margin) = &venue.margin
+        && let Some((command, text)) = margin_step(margin.rates, state)
+    {
+        planner.at(&margin.source).propose(command, text);
     }
     venue.assets.iter().for_each(|name| planner.at(&Source::Default).asset(*name));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).account(it));
@@ -281,7 +292,14 @@ impl<'p> Planner<'p> {
         if let Some(first) = venue.contracts().next().filter(|_| is_missing) {
             let permissions = account_permission::DEPOSIT | account_permission::WITHDRAW;
             let source = first.source.clone();
-            let account = Account { name, trade_group: 0, permissions, bnb_burn: None, source };
+            let account = Account {
+                name,
+                trade_group: 0,
+                permissions,
+                short_sales: None,
+                bnb_burn: None,
+                source,
+            };
             self.at(&first.source).account(&account);
         }
         for contract in venue.contracts() {
@@ -388,11 +406,19 @@ impl<'p> Planner<'p> {
     }
 
     fn account(&mut self, wanted: &Account) {
-        let Account { name, trade_group, permissions, .. } = wanted;
-        let shown = account_text(*trade_group, *permissions);
-        let text = match self.state.accounts.get(name) {
+        let Account { name, trade_group, mut permissions, .. } = *wanted;
+        let current = self.state.accounts.get(&name);
+        if wanted.short_sales.unwrap_or(current.is_some_and(AccountState::may_sell_short)) {
+            permissions |= account_permission::SHORT_SALES;
+        } else if let Some(asset) = current.and_then(|own| self.state.borrowed_asset(own.id)) {
+            let what = format!("cannot end the short sales of account {name}: it owes {asset}");
+            let allowed = "short_sales = true until it has repaid; `outcry recall` buys shares in";
+            return self.conflict(&wanted.source, what, allowed);
+        }
+        let shown = account_text(trade_group, permissions);
+        let text = match current {
             Some(current)
-                if (current.trade_group, current.permissions) == (*trade_group, *permissions) =>
+                if (current.trade_group, current.permissions) == (trade_group, permissions) =>
             {
                 return;
             }
@@ -402,7 +428,6 @@ impl<'p> Planner<'p> {
             }
             None => format!("+ account {name} {shown}"),
         };
-        let (name, trade_group, permissions) = (*name, *trade_group, *permissions);
         self.propose(DefineAccount { envelope: ENVELOPE, name, trade_group, permissions }, text);
     }
 
@@ -716,7 +741,9 @@ fn account_text(trade_group: u32, permissions: u8) -> String {
         0 => String::new(),
         group => format!("trade group {group} "),
     };
-    format!("{group}{}", bit_names(permissions, NAMES))
+    let may_sell_short = permissions & account_permission::SHORT_SALES != 0;
+    let short_sales = if may_sell_short { " with short sales" } else { "" };
+    format!("{group}{}{short_sales}", bit_names(permissions, NAMES))
 }
 
 fn key_text(account: &AccountName, kind: KeyKind, permissions: u8, senders: &FixSenders) -> String {

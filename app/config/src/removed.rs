@@ -9,9 +9,10 @@ use anyhow::Result;
 use node::seal::Sealer;
 use node::venue::{Rates, VenueState};
 use protocol::calendar::TradingCalendar;
-use protocol::command::{AccountName, TradingRules, VenueLimits};
+use protocol::command::{AccountName, TradingRules, VenueLimits, account_permission};
 use protocol::instrument::Symbol;
 use protocol::mirror::MirrorPolicy;
+use protocol::short_sales::{LendingTerms, MarginRates};
 use protocol::{FeeScope, InstrumentStatus};
 
 use super::Config;
@@ -47,6 +48,10 @@ pub fn still_in_force(
     removed.api_keys(sealer)?;
     removed.fees();
     removed.risk();
+    let has_own_rates = state.margin_rates != MarginRates::default();
+    if has_own_rates && config.venue.margin.is_none() && removed.was_in_file(Item::Margin) {
+        removed.add("the rates of", "[margin]", "keep the table without its rates");
+    }
     removed.rate_limits(&config.venue);
     removed.venue_limits();
     if state.idempotency_window_s != 0 && !config.is_given(IDEMPOTENCY_WINDOW) {
@@ -115,6 +120,10 @@ impl<'a> Removed<'a> {
         if has_rules && instrument.trading.is_none() && self.was_in_file(Item::Trading(symbol)) {
             self.add("`trading` of", symbol.as_str(), "set trading = {}");
         }
+        let has_terms = state.lending_terms(&symbol) != LendingTerms::default();
+        if has_terms && instrument.lending.is_none() && self.was_in_file(Item::Lending(symbol)) {
+            self.add("`borrow_fee` and `borrowable` of", symbol.as_str(), "set borrow_fee = 0");
+        }
         let status = state.instruments.get(&symbol).map(|definition| definition.status);
         let is_stopped = !has_calendar && status.is_some_and(|status| !status.accepts_orders());
         if is_stopped && !instrument.status_given && self.was_in_file(Item::Status(symbol)) {
@@ -152,14 +161,22 @@ impl<'a> Removed<'a> {
             |venue| &venue.accounts,
             |account| account.bnb_burn.and(Some(account.name)),
         );
+        let with_short_sales = self.configured(
+            |venue| &venue.accounts,
+            |account| account.short_sales.and(Some(account.name)),
+        );
         for (name, account) in &state.accounts {
             let is_removed = self.was_in_file(Item::Account(*name)) && !configured.contains(name);
-            if is_removed && account.permissions != 0 {
+            if is_removed && account.permissions & account_permission::ALL != 0 {
                 self.add("[[account]]", name.as_str(), "set permissions = []");
             }
             let is_kept = state.bnb_burn.contains(name) && !with_choice.contains(&Some(*name));
             if is_kept && self.was_in_file(Item::BnbBurn(*name)) {
                 self.add("`bnb_burn` of", name.as_str(), "set it to false");
+            }
+            let is_kept = account.may_sell_short() && !with_short_sales.contains(&Some(*name));
+            if is_kept && self.was_in_file(Item::ShortSales(*name)) {
+                self.add("`short_sales` of", name.as_str(), "set it to false");
             }
         }
     }

@@ -7,6 +7,7 @@ use super::key::{
 };
 use super::mirror::{self, Mirror};
 use super::reader::{Item, Names, Result, Section};
+use super::short_sales::{Margin, read_margin};
 use super::source::{ConfigError, Source, did_you_mean};
 pub use super::venue_limits::Limits;
 use super::{contract_table, fix_senders, instrument_table, rules};
@@ -60,7 +61,10 @@ const RATE_LIMITS: &[(RateLimitKind, RateLimitInterval, u32, u32)] = &[
 pub struct Account {
     pub name: AccountName,
     pub trade_group: u32,
+    /// Without `SHORT_SALES`, which has its own key.
     pub permissions: u8,
+    /// `None` keeps the current choice.
+    pub short_sales: Option<bool>,
     /// Whether it pays commission in BNB. `None` keeps the current choice.
     pub bnb_burn: Option<bool>,
     pub source: Source,
@@ -123,6 +127,13 @@ pub struct Deposit {
     pub source: Source,
 }
 
+impl Deposit {
+    /// Whether it is one of an account's `balances`.
+    pub fn is_opening(&self) -> bool {
+        self.id.as_str().starts_with(OPENING)
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fees {
     pub scope: FeeScope,
@@ -165,6 +176,8 @@ pub struct Venue {
     pub fees: Vec<Fees>,
     /// Whether spot commission is charged in the quote asset. `None` keeps the current choice.
     pub charges_in_quote: Option<bool>,
+    /// `None` keeps the current rates.
+    pub margin: Option<Margin>,
     pub rate_limits: Vec<RateLimit>,
     pub risk: Vec<Risk>,
     pub mirrors: Vec<Mirror>,
@@ -172,6 +185,14 @@ pub struct Venue {
 }
 
 impl Venue {
+    pub fn stocks(&self) -> impl Iterator<Item = &Instrument> {
+        self.instruments.iter().filter(|listed| listed.is_stock() && listed.contract.is_none())
+    }
+
+    pub fn has_short_seller(&self) -> bool {
+        self.accounts.iter().any(|account| account.short_sales == Some(true))
+    }
+
     /// Drops everything that `other` also defines, so that `other` takes precedence.
     pub fn remove_overridden_by(&mut self, other: &Venue) {
         let symbol = |it: &Instrument| it.definition.symbol;
@@ -181,8 +202,7 @@ impl Venue {
         };
         self.instruments.retain(|it| !other.instruments.iter().any(|o| may_replace(o, it)));
         self.accounts.retain(|it| !other.accounts.iter().any(|o| o.name == it.name));
-        let opening =
-            other.deposits.iter().filter(|deposit| deposit.id.as_str().starts_with(OPENING));
+        let opening = other.deposits.iter().filter(|deposit| deposit.is_opening());
         let with_balances = BTreeSet::from_iter(opening.map(|deposit| deposit.account));
         self.deposits.retain(|deposit| !with_balances.contains(&deposit.account));
         self.keys.retain(|it| !other.keys.iter().any(|o| o.key == it.key));
@@ -260,6 +280,7 @@ pub(crate) fn read(
         reader.deposit(section)?;
     }
     reader.fees(top.section("fees")?)?;
+    reader.venue.margin = read_margin(top.section("margin")?)?;
     for section in top.sections("rate_limit")? {
         reader.rate_limit(section)?;
     }
@@ -435,9 +456,11 @@ impl VenueReader<'_> {
         let permissions =
             section.value("permissions", all, shown, |item| item.bits(ACCOUNT_PERMISSIONS))?;
         let permissions = permissions as u8;
-        let bnb_burn =
-            section.take("bnb_burn").map(|it| it.noted(|item| item.flag())).transpose()?;
-        self.venue.accounts.push(Account { name, trade_group, permissions, bnb_burn, source });
+        let mut flag = |key| section.take(key).map(|item| item.noted(Item::flag)).transpose();
+        let bnb_burn = flag("bnb_burn")?;
+        let short_sales = flag("short_sales")?;
+        let account = Account { name, trade_group, permissions, short_sales, bnb_burn, source };
+        self.venue.accounts.push(account);
         self.opening_balances(name, &section.section("balances")?)?;
         for key in section.sections("key")? {
             self.key(name, key)?;

@@ -12,9 +12,10 @@ use cli_support::Signals;
 use node::seal::{Sealer, random_bytes};
 use node::venue::{self, VenueState};
 use node::{NodeHandle, RunningNode};
+use protocol::command::account_permission;
 use protocol::rules::{
-    RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS, RULES_STOCK_EXCHANGE, RULES_STOCK_OPERATIONS,
-    RULES_TRADING_DAYS,
+    RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS, RULES_SHORT_SALES, RULES_STOCK_EXCHANGE,
+    RULES_STOCK_OPERATIONS, RULES_TRADING_DAYS,
 };
 use protocol::{Command, Stamp};
 use tracing::{error, info, warn};
@@ -100,6 +101,13 @@ fn is_bookkeeping(command: &Command) -> bool {
     matches!(command, Command::SetRules(_) | Command::RecordConfiguration(_))
 }
 
+fn needs_short_sales(command: &Command) -> bool {
+    match command {
+        Command::DefineAccount(define) => define.permissions & account_permission::SHORT_SALES != 0,
+        other => matches!(other, Command::SetMarginRates(_) | Command::SetLendingTerms(_)),
+    }
+}
+
 /// The number of commands that change the venue for its users.
 pub(super) fn count_changes(commands: &[Command]) -> usize {
     commands.iter().filter(|command| !is_bookkeeping(command)).count()
@@ -132,6 +140,11 @@ pub(super) fn applicable(
         rules >= RULES_STOCK_OPERATIONS || !missing.iter().any(needs_stock_operations),
         "`holiday_rules` and `generated.intraday` need outcry 0.10 on every node: upgrade them before you change \
          the configuration"
+    );
+    ensure!(
+        rules >= RULES_SHORT_SALES || !missing.iter().any(needs_short_sales),
+        "`short_sales`, `borrow_fee`, `borrowable` and [margin] need outcry 0.11 on every node: upgrade them before \
+         you change the configuration"
     );
     if rules < RULES_STOCK_EXCHANGE {
         missing = missing.into_iter().map(for_older_rules).collect::<Result<_>>()?;

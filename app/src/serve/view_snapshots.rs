@@ -201,6 +201,7 @@ impl ViewSnapshots {
         };
         let mut venue = Vec::new();
         engine.describe(&mut venue);
+        engine.describe_loans(&mut venue);
         let parts = [views.market, views.accounts, views.order_counts, books, views.fix_sessions];
         SavedViews::write(&self.data, facts, parts, &venue, views.files.as_ref())
     }

@@ -22,6 +22,7 @@ pub mod history_storage;
 pub mod host;
 mod job_queue;
 mod late_orders;
+pub mod lending;
 pub mod limits;
 pub mod link;
 pub mod lists;

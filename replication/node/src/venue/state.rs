@@ -4,13 +4,14 @@ use engine::Engine;
 use protocol::calendar::TradingCalendar;
 use protocol::command::{
     AccountName, ApiKey, FieldChecksums, KEY_MATERIAL_LENGTH_MAX, RiskLimits, TradingRules,
-    TransferId, VenueLimits,
+    TransferId, VenueLimits, account_permission,
 };
 use protocol::event::{FeesSet, TransferExecuted};
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::mirror::{MirrorPolicy, MirrorSet};
 use protocol::price_model::{PriceModel, PriceModelSet};
+use protocol::short_sales::{LendingTerms, LendingTermsSet, MarginRates};
 use protocol::trading_day::TradingDay;
 use protocol::{
     AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId, KeyKind, Price,
@@ -23,6 +24,12 @@ pub struct AccountState {
     pub id: AccountId,
     pub trade_group: u32,
     pub permissions: u8,
+}
+
+impl AccountState {
+    pub fn may_sell_short(&self) -> bool {
+        self.permissions & account_permission::SHORT_SALES != 0
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,6 +68,7 @@ pub struct VenueState {
     pub charges_in_quote: bool,
     /// The accounts that pay their commission in BNB.
     pub bnb_burn: BTreeSet<AccountName>,
+    pub margin_rates: MarginRates,
     pub rate_limits: BTreeMap<RateLimitId, u32>,
     pub limits: VenueLimits,
     pub idempotency_window_s: u32,
@@ -77,6 +85,10 @@ pub struct VenueState {
     pub configuration: BTreeMap<u64, FieldChecksums>,
     /// A state that begins with saved read models lacks the trades before them.
     last_trades: BTreeMap<Symbol, Price>,
+    /// It lacks the stocks that have the default terms.
+    lending: BTreeMap<Symbol, LendingTerms>,
+    /// The assets that each account owes.
+    loans: BTreeSet<(AccountId, AssetId)>,
     symbols: BTreeMap<InstrumentId, Symbol>,
     /// The terms of a new contract, until its instrument is defined.
     new_contracts: BTreeMap<InstrumentId, ContractDefinition>,
@@ -89,6 +101,7 @@ impl VenueState {
     pub fn of(engine: &Engine) -> VenueState {
         let (mut state, mut events) = (VenueState::default(), Vec::new());
         engine.describe(&mut events);
+        engine.describe_loans(&mut events);
         events.iter().for_each(|event| state.apply(event));
         for (instrument, symbol) in &state.symbols {
             let price = engine.order_book(*instrument).and_then(|book| book.last_trade_price());
@@ -106,6 +119,16 @@ impl VenueState {
         }
         let has_moved = day.previous.close != self.instruments.get(symbol)?.reference_price;
         (last_trade.is_some() || has_moved).then_some(day.previous.close)
+    }
+
+    pub fn lending_terms(&self, stock: &Symbol) -> LendingTerms {
+        self.lending.get(stock).copied().unwrap_or_default()
+    }
+
+    /// The first asset that an account owes.
+    pub fn borrowed_asset(&self, account: AccountId) -> Option<AssetName> {
+        let (_, asset) = self.loans.iter().find(|(borrower, _)| *borrower == account)?;
+        self.asset_name(*asset)
     }
 
     pub fn symbols(&self) -> impl Iterator<Item = (InstrumentId, Symbol)> {
@@ -210,6 +233,14 @@ impl VenueState {
                 }
             }
             Event::CommissionAssetSet(event) => self.charges_in_quote = event.is_quote,
+            Event::MarginRatesSet(event) => self.margin_rates = event.rates,
+            Event::LendingTermsSet(event) => self.set_lending_terms(event),
+            Event::LoanChanged(loan) if loan.borrowed.is_zero() => {
+                self.loans.remove(&(loan.account, loan.asset));
+            }
+            Event::LoanChanged(loan) => {
+                self.loans.insert((loan.account, loan.asset));
+            }
             Event::MirrorSet(event) => self.set_mirror(event),
             Event::PriceModelSet(event) => self.set_price_model(event),
             Event::RiskLimitsSet(event) => {
@@ -232,6 +263,15 @@ impl VenueState {
                 self.transfers.insert(event.transfer, *event);
             }
             _ => {}
+        }
+    }
+
+    fn set_lending_terms(&mut self, event: &LendingTermsSet) {
+        let Some(symbol) = self.symbols.get(&event.instrument) else { return };
+        if event.terms == LendingTerms::default() {
+            self.lending.remove(symbol);
+        } else {
+            self.lending.insert(*symbol, event.terms);
         }
     }
 
