@@ -100,7 +100,11 @@ pub struct Trust {
 }
 
 #[derive(Debug, Default, Args)]
-#[command(mut_group("AccountFlags", |group| group.requires("demo")))]
+// `--short-sales` also applies to the file of `--stocks`.
+#[command(mut_group("AccountFlags", |_| {
+    let flags = ["funds", "fee", "fee_in_bnb", "hedge_mode"];
+    clap::ArgGroup::new("AccountFlags").multiple(true).args(flags).requires("demo")
+}))]
 pub struct Serve {
     #[command(flatten)]
     pub settings: Settings,
@@ -210,6 +214,9 @@ pub struct RunNode {
     /// Trade 100 stocks in place of crypto pairs
     #[arg(long, requires = "demo")]
     pub stocks: bool,
+    /// Let the accounts sell stocks short, within their margin; they start with cash alone
+    #[arg(long, requires = "demo")]
+    pub short_sales: bool,
     #[command(flatten)]
     pub pin: Pin,
     /// Write this file when the node accepts commands: {"pid":…}
@@ -264,6 +271,9 @@ pub struct Cluster {
     /// Trade 100 stocks in place of crypto pairs
     #[arg(long)]
     pub stocks: bool,
+    /// Let the accounts sell stocks short, within their margin; they start with cash alone
+    #[arg(long)]
+    pub short_sales: bool,
     /// Number of nodes
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=7))]
     pub nodes: u8,

@@ -7,15 +7,24 @@ use bot_runner::account::AccountFlags;
 use config::contract::WALLET_SUFFIX;
 use config::{Config, Deposit, Fees, Source, Venue};
 use node::venue::{Rates, VenueState};
-use protocol::FeeScope;
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;
+use protocol::{Amount, FeeScope, SCALE};
 use tracing::warn;
 
 /// The owner of `KEY_A`.
 pub const ACCOUNT: &str = "demo-a";
 /// The beginning of the transfer ids of `--funds`. A later start recognizes them by it.
 const FUNDS_PREFIX: &str = "--funds/";
+/// The same for the cash of `--short-sales`.
+const SHORT_SALES_PREFIX: &str = "--short-sales/";
+/// The accounts that `--short-sales` is about: the owners of `KEY_A` and `KEY_B`.
+pub const SHORT_SELLERS: [&str; 2] = [ACCOUNT, "demo-b"];
+/// What each of them gets of each stock's currency. With much more, margin would never limit a bot.
+pub const SHORT_SELLER_CASH: Amount = Amount(100_000 * SCALE as i128);
+/// The error for `--short-sales` in a folder that has begun without it.
+pub const BEGUN_WITH_SHARES: &str = "the accounts in this data folder have begun without --short-sales, so they \
+    have shares: name a new folder with --data";
 
 /// Sets the account's commission. The flags take precedence over the configuration.
 pub fn set_commission(
@@ -39,7 +48,52 @@ pub fn set_commission(
     Ok(())
 }
 
-pub(crate) fn is_chosen(id: &TransferId) -> bool {
+pub fn allow_short_sales(venue: &mut Venue) {
+    for account in &mut venue.accounts {
+        if SHORT_SELLERS.contains(&account.name.as_str()) {
+            account.short_sales = Some(true);
+        }
+    }
+}
+
+/// Whether a flag has made this deposit, in place of the usual ones.
+pub(crate) fn is_of_flag(id: &TransferId) -> bool {
+    is_chosen(id) || is_short_sellers_cash(id)
+}
+
+fn is_short_sellers_cash(id: &TransferId) -> bool {
+    id.as_str().starts_with(SHORT_SALES_PREFIX)
+}
+
+/// Whether `--short-sales` has set this account's balances, in this start or an earlier one.
+pub(crate) fn has_cash_alone(demo: &Venue, account: AccountName) -> bool {
+    let mut own = demo.deposits.iter().filter(|deposit| deposit.account == account);
+    own.any(|deposit| is_short_sellers_cash(&deposit.id))
+}
+
+/// Replaces the usual balances of the short sellers by cash.
+fn give_cash_alone(configured: &Venue, demo: &mut Venue, state: &VenueState) -> Result<()> {
+    let stocks = configured.stocks().chain(demo.stocks());
+    let currencies = BTreeSet::from_iter(stocks.map(|stock| stock.definition.quote));
+    let is_replaced = |deposit: &mut Deposit| {
+        deposit.is_opening() && SHORT_SELLERS.contains(&deposit.account.as_str())
+    };
+    let mut accounts = BTreeSet::new();
+    for usual in demo.deposits.extract_if(.., is_replaced) {
+        ensure!(!state.transfers.contains_key(&usual.id), BEGUN_WITH_SHARES);
+        accounts.insert(usual.account);
+    }
+    for account in accounts {
+        for &asset in &currencies {
+            let id = TransferId::new(&format!("{SHORT_SALES_PREFIX}{account}/{asset}"))?;
+            let source = Source::Flag("short-sales".to_owned());
+            demo.deposits.push(Deposit { id, account, asset, amount: SHORT_SELLER_CASH, source });
+        }
+    }
+    Ok(())
+}
+
+fn is_chosen(id: &TransferId) -> bool {
     id.as_str().starts_with(FUNDS_PREFIX)
 }
 
@@ -57,6 +111,10 @@ pub fn with_funds(
 ) -> Result<Config> {
     let account = AccountName::new(ACCOUNT)?;
     let mut demo = demo.clone();
+    // A later start without the flag must not add shares, which would close the short positions.
+    if flags.short_sales || state.transfers.keys().any(is_short_sellers_cash) {
+        give_cash_alone(configured, &mut demo.venue, state)?;
+    }
     let instruments = configured.instruments.iter().chain(&demo.venue.instruments);
     let mut assets =
         BTreeSet::from_iter(state.assets().filter_map(|asset| state.asset_name(asset)));

@@ -98,6 +98,28 @@ pub fn define(
     Ok(all)
 }
 
+/// Names recorded stocks by their shares, as in ACME for ACMEUSD, because only such a symbol can be sold short. Without
+/// `are_stocks`, only those that the configuration defines in that way. A name that it defines itself stays.
+pub fn name_as_stocks(
+    recorded: &mut [Instrument],
+    are_stocks: bool,
+    configured: &Venue,
+) -> Result<()> {
+    let bases = Vec::from_iter(recorded.iter().map(|instrument| instrument.definition.base));
+    let is_configured = |symbol: Symbol| {
+        configured.instruments.iter().any(|instrument| instrument.definition.symbol == symbol)
+    };
+    for instrument in recorded.iter_mut().filter(|instrument| instrument.contract.is_none()) {
+        let definition = &mut instrument.definition;
+        let name = Symbol::new(definition.base.as_str())?;
+        let is_unique = bases.iter().filter(|base| **base == definition.base).count() == 1;
+        if is_unique && !is_configured(definition.symbol) && (are_stocks || is_configured(name)) {
+            definition.symbol = name;
+        }
+    }
+    Ok(())
+}
+
 /// Whether a flag such as `--mirror bitget:BTCUSDT=BTCUSDT` asks for the name without a suffix.
 fn has_plain_name(listing: &Listing, mirrors: &[String]) -> Result<bool> {
     let mut named = mirrors.iter().filter_map(|flag| flag.split_once('='));
@@ -292,7 +314,7 @@ fn deposits(
     let mut commands = Vec::new();
     for (asset, is_wallet) in BTreeSet::from_iter(assets) {
         let is_usual =
-            |deposit: &Deposit| deposit.asset == asset && !demo_account::is_chosen(&deposit.id);
+            |deposit: &Deposit| deposit.asset == asset && !demo_account::is_of_flag(&deposit.id);
         let lacking = demo.filter(|demo| !demo.deposits.iter().any(is_usual));
         let lacking = lacking.filter(|_| requested.contains(&(asset, is_wallet)));
         let spot_funds = usual_funds.get(&asset).copied().unwrap_or(DEMO_FUNDS);
@@ -300,6 +322,9 @@ fn deposits(
         let users = lacking.iter().flat_map(|demo| &demo.accounts).map(|it| (it.name, funds));
         let users =
             users.filter(|(name, _)| !has_chosen_funds || name.as_str() != demo_account::ACCOUNT);
+        let users = users.filter(|(name, _)| {
+            !demo.is_some_and(|demo| demo_account::has_cash_alone(demo, *name))
+        });
         let mirror = (!is_wallet).then_some((AccountName::new(MIRROR_ACCOUNT)?, MIRROR_FUNDS));
         for (account, amount) in users.chain(mirror) {
             let transfer = Text::new(&format!("mirror/{account}/{asset}"))?;

@@ -72,6 +72,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let mirrored = mirrors::instruments(&args.mirrors)?;
     let stocks = args.stocks.then(|| DemoStocks::shipped(&args.symbols)).transpose()?;
     ensure!(args.stocks || !args.prices.intraday, "--intraday is about stocks: add --stocks");
+    ensure!(args.stocks || !args.short_sales, "--short-sales is about stocks: add --stocks");
     let is_new = !args.data.join("node-1").exists();
     let intraday = args.prices.intraday || (args.stocks && is_new && args.seed.is_none());
     let market = DemoMarket {
@@ -83,7 +84,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         moves: true,
     };
     let (mut nodes, page_token) =
-        prepare(&args.data, client_ports(args)?, (&market, &mirrored), &inherited.local)?;
+        prepare(args, client_ports(args)?, (&market, &mirrored), &inherited.local)?;
     let mut arguments = mirrors::arguments(&args.mirrors);
     arguments.extend(args.feed.iter().map(|book| format!("--feed={book}")));
     let keys_file = std::path::absolute(args.data.join(crate::discovery::DEMO_ENV))?;
@@ -171,11 +172,12 @@ fn ports_from(text: &str, nodes: u8) -> Result<Vec<ReservedPort>> {
 
 /// Prepares the nodes in a folder, reusing its earlier keys. Returns them and the web UI token.
 fn prepare(
-    folder: &Path,
+    args: &arguments::Cluster,
     ports: Vec<ReservedPort>,
     (market, mirrored): (&DemoMarket, &[config::Instrument]),
     local: &config::Local,
 ) -> Result<(Nodes, String)> {
+    let folder = args.data.as_path();
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;
     ::node::ignore_in_git(folder);
@@ -185,6 +187,11 @@ fn prepare(
     } else {
         Venue::demo(market)?
     };
+    if args.short_sales && before.exists() {
+        ensure!(venue.config()?.venue.has_short_seller(), markets::demo_account::BEGUN_WITH_SHARES);
+    } else if args.short_sales {
+        venue.allow_short_sales()?;
+    }
     venue.add_market(market, !folder.join("node-1").exists())?;
     venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;

@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 use config::contract::DEMO_WALLET;
 use config::{Config, Instrument};
 use markets::demo::{DemoMarket, VENUE};
-use markets::demo_account::ACCOUNT;
+use markets::demo_account::{ACCOUNT, SHORT_SELLER_CASH, SHORT_SELLERS};
 use markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS, generated_funds};
 use protocol::Amount;
 use sdk::Credentials;
@@ -16,6 +16,8 @@ use toml::{Table, Value};
 
 use crate::serve::demo;
 use crate::serve::demo_tls::Ed25519Key;
+
+const SHORT_SALES_KEY: &str = "short_sales";
 
 /// **Invariants:** the first key of every account is an HMAC key, and `admin.token` is set.
 #[derive(Debug, Clone)]
@@ -57,9 +59,24 @@ impl Venue {
         Ok(())
     }
 
-    /// Gives the asset to the accounts that lack it.
-    fn add_funds(&mut self, asset: &str, amount: Amount) {
+    /// Lets the users' accounts sell short, with cash alone.
+    pub(crate) fn allow_short_sales(&mut self) -> Result<()> {
+        let mut cash = Table::new();
+        for stock in self.config()?.venue.stocks() {
+            cash.insert(stock.definition.quote.to_string(), SHORT_SELLER_CASH.to_string().into());
+        }
         for account in self.accounts() {
+            if name_of(account).is_some_and(|name| SHORT_SELLERS.contains(&name)) {
+                account.insert(SHORT_SALES_KEY.to_owned(), true.into());
+                account.insert("balances".to_owned(), cash.clone().into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives the asset to the accounts that lack it, except to those that have cash alone.
+    fn add_funds(&mut self, asset: &str, amount: Amount) {
+        for account in self.accounts().filter(|account| !account.contains_key(SHORT_SALES_KEY)) {
             if let Some(balances) = account.get_mut("balances").and_then(Value::as_table_mut) {
                 balances.entry(asset).or_insert_with(|| amount.to_string().into());
             }

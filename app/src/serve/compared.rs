@@ -100,6 +100,7 @@ pub(super) fn flags(args: &Serve, markets: &Markets) -> Vec<(&'static str, Optio
         ("no-bots", args.no_bots),
         ("fee-in-bnb", account.fee_in_bnb),
         ("hedge-mode", account.hedge_mode),
+        ("short-sales", account.short_sales),
         ("futures", markets.futures),
         ("intraday", markets.prices.intraday),
         ("mirror-bots", markets.mirror_bots),

@@ -57,7 +57,7 @@ pub(super) fn open(
         open_generated(markets, demo_market, shape, config, signals)?
     } else {
         let recording = Recording::open(&markets.market, &options)?;
-        open_files(recording, args.stocks || args.has_stocks_file, markets, config, signals)?
+        open_files(recording, args, markets, config, signals)?
     };
     for ((instrument, listing), mark) in
         defined.iter_mut().zip(&replay.listings).zip(replay.first_marks)
@@ -126,22 +126,30 @@ fn open_generated(
 
 fn open_files(
     mut recording: Recording,
-    are_stocks: bool,
+    args: &arguments::Serve,
     markets: &Markets,
     config: &mut Config,
     signals: &Signals,
 ) -> Result<Opened> {
+    let are_stocks = args.stocks || args.has_stocks_file;
     for listing in recording.listings() {
         mirroring::check_size_unit(listing, None)?;
     }
-    let define = |listings: &[Listing]| instruments::define(listings, &[], markets.futures);
+    let define = |listings: &[Listing], config: &Config| {
+        let mut defined = instruments::define(listings, &[], markets.futures)?;
+        if args.account.short_sales || config.venue.has_short_seller() {
+            let are_stocks = are_stocks || markets.hours.is_some();
+            instruments::name_as_stocks(&mut defined, are_stocks, &config.venue)?;
+        }
+        anyhow::Ok(defined)
+    };
     let mut schedules = Vec::new();
     if !markets.is_shifted() {
         let usual = match &markets.hours {
             Some(TradingHours(schedule)) => Some(**schedule),
             None => are_stocks.then(|| recorded_stocks::usual_schedule(config)).transpose()?,
         };
-        let defined = define(recording.listings())?;
+        let defined = define(recording.listings(), config)?;
         schedules = recorded_stocks::fit_to_sessions(&mut recording, &defined, config, usual)?;
     } else if are_stocks || markets.hours.is_some() {
         let caveat = "The recording is shifted in time, so its stocks have no trading hours and no auctions.";
@@ -149,7 +157,7 @@ fn open_files(
     }
     let replay = prepare_replay(recording, markets, config, signals)?;
     // The listings now have the prices at which the replay begins.
-    let mut defined = define(&replay.listings)?;
+    let mut defined = define(&replay.listings, config)?;
     for (instrument, schedule) in defined.iter_mut().zip(schedules) {
         instrument.calendar = schedule;
         instrument.begins_in_phase = schedule.is_some();

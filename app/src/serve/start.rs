@@ -119,6 +119,10 @@ impl<'a> Startup<'a> {
             demo.venue.remove_overridden_by(&config.venue);
             args.account.check()?;
             demo_account::set_commission(&args.account, &mut config.venue, &mut demo.venue)?;
+            if args.account.short_sales {
+                demo_account::allow_short_sales(&mut config.venue);
+                demo_account::allow_short_sales(&mut demo.venue);
+            }
         }
         let first = demo.as_ref().unwrap_or(&config).venue.instruments.first();
         config.local.gateway.example_stock =
@@ -159,6 +163,26 @@ impl<'a> Startup<'a> {
             sources: None,
             embedding: None,
         })
+    }
+
+    /// Errors: `--short-sales` would have no effect. Call it when the recorded symbols are known.
+    pub(super) fn check_short_sales(&self) -> Result<()> {
+        let mut venues = self.demo.iter().chain([&self.config]).map(|config| &config.venue);
+        let has_stock = venues.any(|venue| venue.stocks().next().is_some());
+        let has_short_seller = self.config.venue.has_short_seller();
+        if self.args.account.short_sales {
+            ensure!(
+                self.args.demo || has_short_seller,
+                "without --demo, the configuration decides about --short-sales: set short_sales = true in an \
+                 [[account]] there, and give it no shares"
+            );
+            ensure!(has_stock, stocks::NO_STOCK);
+        } else if has_short_seller && !has_stock {
+            warn!(
+                "`short_sales` has no effect: the configuration has no stock, whose `symbol` is its `base`"
+            );
+        }
+        Ok(())
     }
 
     /// Gives a demo the token of its data folder.

@@ -18,6 +18,8 @@ const FILE_NAME: &str = "stocks.toml";
 pub(super) const DEMO_FOLDER: &str = "./outcry-stocks";
 /// On simulated time every stock is played in each second, so by default there are fewer.
 const PLAYED_STOCKS: usize = 10;
+pub(super) const NO_STOCK: &str = "--short-sales is about stocks, and this exchange has none: add --stocks, or \
+    configure an instrument whose `symbol` is its `base`";
 
 /// Without `--demo`, turns the flag into `--config stocks.toml`. It writes that file unless it exists, so that the
 /// user's changes stay.
@@ -29,8 +31,8 @@ pub fn apply_flag(args: &mut Serve) -> Result<()> {
         args.settings.config.is_none(),
         "--stocks reads ./{FILE_NAME}: leave it or --config out"
     );
-    match File::create_new(FILE_NAME).and_then(|mut file| file.write_all(CONFIGURATION.as_bytes()))
-    {
+    let text = if args.account.short_sales { with_short_sales() } else { CONFIGURATION.to_owned() };
+    match File::create_new(FILE_NAME).and_then(|mut file| file.write_all(text.as_bytes())) {
         Ok(()) => banner!("wrote {FILE_NAME}, which defines this exchange"),
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
         Err(error) => {
@@ -40,6 +42,13 @@ pub fn apply_flag(args: &mut Serve) -> Result<()> {
     args.settings.config = Some(FILE_NAME.into());
     args.has_stocks_file = true;
     Ok(())
+}
+
+/// The shipped file, with accounts that sell short and have cash alone.
+fn with_short_sales() -> String {
+    CONFIGURATION
+        .replace("# short_sales = true", "short_sales = true")
+        .replace(", \"*\" = \"100000\"", "")
 }
 
 /// The stocks of a demo. Only simulated time can skip a night, so only there they keep New York's hours.

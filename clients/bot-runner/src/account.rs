@@ -28,6 +28,9 @@ pub struct AccountFlags {
     /// Start the futures account in hedge mode, with a long and a short position for each contract
     #[arg(long, help_heading = "Account")]
     pub hedge_mode: bool,
+    /// Let the accounts sell stocks short, within their margin; they start with cash alone
+    #[arg(long, help_heading = "Account")]
+    pub short_sales: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -89,6 +92,9 @@ impl AccountFlags {
         }
         if self.hedge_mode {
             flags.push("--hedge-mode".to_owned());
+        }
+        if self.short_sales {
+            flags.push("--short-sales".to_owned());
         }
         flags
     }

@@ -84,6 +84,7 @@ impl Exchange {
         command.args(options.symbols.iter().map(|symbol| format!("--symbols={symbol}")));
         command.args(options.prices.flags());
         command.args(options.stocks.then_some("--stocks"));
+        command.args(options.account.short_sales.then_some("--short-sales"));
         if !options.market.is_empty() {
             command.args(["--now", "--loop", "--own-clock", "--market"]).args(&options.market);
             command.args(options.adjust.then_some("--adjust"));

@@ -267,6 +267,9 @@ pub(super) fn bot_accounts(
         usual.remove(&*own.base);
         chosen.remove(&*own.base);
     }
+    if flags.short_sales {
+        usual.retain(|asset, _| instruments.iter().any(|instrument| instrument.quote == *asset));
+    }
     let [(first_name, _), (second_name, _)] = BOT_ACCOUNTS;
     let first = if flags.funds.is_empty() {
         account(exchange, first_name, &usual)?
@@ -292,7 +295,13 @@ pub(super) fn bot_accounts(
             &[("dualSidePosition", "true")],
         )?;
     }
-    Ok(vec![first, account(exchange, second_name, &usual)?])
+    let second = account(exchange, second_name, &usual)?;
+    if flags.short_sales {
+        for name in [first_name, second_name] {
+            exchange.admin("PUT", &format!("accounts/{name}"), &json!({ "shortSales": true }))?;
+        }
+    }
+    Ok(vec![first, second])
 }
 
 /// Returns a share of `--funds`. For a futures bot, the name of a quote asset means its wallet.
