@@ -1,5 +1,7 @@
 //! Admin routes for accounts, API keys and transfers.
 
+use std::collections::BTreeMap;
+
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -10,7 +12,9 @@ use protocol::command::*;
 use protocol::instrument::AssetName;
 use protocol::rules::RULES_FIX_CLIENTS;
 use protocol::text::is_name;
-use protocol::{AccountId, AssetId, Bytes, Envelope, KeyKind, Stamp, TransferDirection};
+use protocol::{
+    AccountId, Amount, AssetId, Bytes, Envelope, KeyKind, RejectReason, Stamp, TransferDirection,
+};
 use serde::Deserialize;
 
 use super::futures::write_positions;
@@ -19,6 +23,9 @@ use accounts::{Account, Balance, Key};
 
 /// The web UI shows this many orders, so it needs no more symbols.
 const RECENT_SYMBOLS_MAX: usize = 400;
+
+const HELD_AS_MARGIN: &str = "the amount is free, but the account needs it as margin for what it has borrowed: \
+    withdraw less, or first close positions and cancel orders";
 
 const KEY_CHARACTERS: &[u8; 64] =
     b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789ab";
@@ -45,6 +52,8 @@ struct NewAccount {
     #[serde(default)]
     trade_group: u32,
     permissions: Option<Vec<String>>,
+    #[serde(default)]
+    short_sales: bool,
 }
 
 #[derive(Deserialize)]
@@ -52,6 +61,7 @@ struct NewAccount {
 struct AccountTerms {
     trade_group: Option<u32>,
     permissions: Option<Vec<String>>,
+    short_sales: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -118,10 +128,14 @@ impl Admin<'_> {
         if self.core()?.views.accounts.by_name(&requested.name).is_some() {
             return Err(rejection(409, format!("account {name} exists; change it with PUT")));
         }
-        let permissions = match &requested.permissions {
+        let mut permissions = match &requested.permissions {
             Some(words) => bits(words, &ACCOUNT_PERMISSIONS)?,
             None => account_permission::ALL,
         };
+        if requested.short_sales {
+            self.check_short_sales_are_known()?;
+            permissions |= account_permission::SHORT_SALES;
+        }
         let (envelope, trade_group) = (Envelope::INTERNAL, requested.trade_group);
         self.execute(DefineAccount { envelope, name, trade_group, permissions }).await?;
         self.account(&requested.name)
@@ -129,19 +143,30 @@ impl Admin<'_> {
 
     pub(super) async fn change_account(&self, name: &str) -> AdminResult {
         let requested: AccountTerms = self.read()?;
+        if requested.short_sales == Some(true) {
+            self.check_short_sales_are_known()?;
+        }
         let command = {
             let core = self.core()?;
             let account = find(&core.views, name)?;
-            let permissions = match &requested.permissions {
+            let mut permissions = match &requested.permissions {
                 Some(words) => bits(words, &ACCOUNT_PERMISSIONS)?,
-                None => account.permissions,
+                None => account.permissions & account_permission::ALL,
             };
+            if requested.short_sales.unwrap_or(account.may(account_permission::SHORT_SALES)) {
+                permissions |= account_permission::SHORT_SALES;
+            }
             let trade_group = requested.trade_group.unwrap_or(account.trade_group);
             let envelope = Envelope::INTERNAL;
             DefineAccount { envelope, name: account.name, trade_group, permissions }
         };
-        self.execute(command).await?;
-        self.account(name)
+        match self.execute(command).await {
+            Err(error) if error == ApiError::plain(RejectReason::HasLoan) => {
+                let text = "shortSales: the account owes shares or cash: recall the shares, or deposit what it owes";
+                Err(rejection(409, text))
+            }
+            outcome => outcome.and_then(|_| self.account(name)),
+        }
     }
 
     pub(super) async fn keys(&self, of: Option<&str>) -> AdminResult {
@@ -295,7 +320,14 @@ impl Admin<'_> {
             }
             self.ensure(DefineAsset { envelope, name: asset }).await?;
         }
-        self.execute(Transfer { envelope, transfer, account, asset, direction, amount }).await?;
+        let command = Transfer { envelope, transfer, account, asset, direction, amount };
+        if let Err(error) = self.execute(command).await {
+            let lacks_funds = error == ApiError::plain(RejectReason::InsufficientBalance);
+            if lacks_funds && is_held_as_margin(&self.core()?.views, account, asset, amount) {
+                return Err(rejection(400, HELD_AS_MARGIN));
+            }
+            return Err(error);
+        }
         Ok(object(|json| {
             json.text_field("id", transfer.as_str());
             json.text_field("account", account.as_str());
@@ -303,6 +335,15 @@ impl Admin<'_> {
             json.decimal_field("amount", amount);
         }))
     }
+}
+
+/// Whether an account with loans has this amount free, so that only its margin can forbid a withdrawal.
+fn is_held_as_margin(views: &Views, name: AccountName, asset: AssetName, amount: Amount) -> bool {
+    let Some(account) = views.accounts.by_name(name.as_str()) else { return false };
+    let has_loan = views.accounts.short_sales.debts_of(account.id).next().is_some();
+    let mut balances = account.all_balances();
+    has_loan
+        && balances.any(|(id, own)| views.market.asset(id) == Some(&asset) && own.free >= amount)
 }
 
 fn account_name(text: &str) -> Result<AccountName, ApiError> {
@@ -352,6 +393,7 @@ struct ListedAccount {
     permissions: u8,
     open_orders: usize,
     balances: Vec<(AssetId, Balance)>,
+    debts: BTreeMap<AssetId, Amount>,
     /// As JSON, because their figures depend on the mark prices.
     positions: Option<String>,
 }
@@ -359,13 +401,22 @@ struct ListedAccount {
 impl ListedAccount {
     fn of(views: &Views, account: &Account) -> ListedAccount {
         let has_positions = account.futures.positions().any(|(_, _, position)| !position.is_flat());
+        let debts = BTreeMap::from_iter(views.accounts.short_sales.debts_of(account.id));
+        let mut balances = Vec::from_iter(account.all_balances());
+        // A debt that was set, or restored from a snapshot, may have no balance beside it.
+        for &asset in debts.keys() {
+            if balances.iter().all(|(held, _)| *held != asset) {
+                balances.push((asset, views.accounts.balance(account, asset)));
+            }
+        }
         ListedAccount {
             id: account.id,
             name: account.name,
             trade_group: account.trade_group,
             permissions: account.permissions,
             open_orders: account.all_open_count(),
-            balances: account.all_balances().collect(),
+            balances,
+            debts,
             positions: has_positions.then(|| list(|json| write_positions(json, views, account))),
         }
     }
@@ -375,12 +426,19 @@ impl ListedAccount {
         json.number_field("uid", self.id.0);
         json.number_field("tradeGroup", self.trade_group);
         write_words(json, "permissions", self.permissions, &ACCOUNT_PERMISSIONS);
+        let may_sell_short = self.permissions & account_permission::SHORT_SALES != 0;
+        if may_sell_short {
+            json.flag_field("shortSales", true);
+        }
         json.number_field("openOrders", self.open_orders as u64);
         json.objects_field("balances", self.balances, |json, (asset, balance)| {
             let name = views.market.asset(asset).map_or("", |name| name.as_str());
             json.text_field("asset", name);
             json.decimal_field("free", balance.free);
             json.decimal_field("locked", balance.locked);
+            if may_sell_short {
+                json.decimal_field("borrowed", self.debts.get(&asset).copied().unwrap_or_default());
+            }
         });
         json.raw_field("positions", self.positions.as_deref().unwrap_or("[]"));
     }

@@ -21,6 +21,7 @@ mod requests;
 mod revert;
 mod risk;
 mod rules;
+mod short_sales;
 mod standby;
 mod trading_days;
 mod venue;
@@ -147,6 +148,7 @@ fn needs_current_state(method: &Method, path: &[&str]) -> bool {
             "instruments",
             "end-of-day",
             "fees",
+            "margin",
             "risk",
             "kill-switch",
             "orders",
@@ -209,6 +211,11 @@ impl Admin<'_> {
             ("DELETE", ["instruments", symbol, "halt"]) => self.lift_halt(symbol).await,
             ("PUT", ["instruments", symbol, "close"]) => self.set_last_close(symbol).await,
             ("POST", ["end-of-day"]) => self.end_day().await,
+            ("GET", ["margin"]) => self.margin_rates(),
+            ("PUT", ["margin"]) => self.set_margin_rates().await,
+            ("GET", ["instruments", symbol, "lending"]) => self.lending(symbol),
+            ("PUT", ["instruments", symbol, "lending"]) => self.set_lending(symbol).await,
+            ("POST", ["instruments", symbol, "recall"]) => self.recall(symbol).await,
             ("GET", ["instruments", symbol, "rules"]) => self.rules(symbol),
             ("PUT", ["instruments", symbol, "rules"]) => self.set_rules(symbol).await,
             ("GET", ["instruments", symbol, "calendar"]) => self.calendar(symbol),

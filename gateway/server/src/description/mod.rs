@@ -32,6 +32,7 @@ pub fn openapi() -> String {
         "openapi/server",
         "openapi/admin",
         "openapi/listings",
+        "openapi/short-sales",
         "openapi/mirrors",
         "openapi/faults",
         "openapi/components",
@@ -39,6 +40,7 @@ pub fn openapi() -> String {
         "openapi/trading-responses",
         "openapi/futures-schemas",
         "openapi/admin-schemas",
+        "openapi/short-sale-schemas",
         "openapi/fault-schemas",
         "mirror-schemas",
     ];

@@ -236,6 +236,7 @@
         uid: { type: integer }
         tradeGroup: { type: integer }
         permissions: { type: array, items: { $ref: "#/components/schemas/AccountPermission" } }
+        shortSales: { type: boolean, description: Present only if true }
         openOrders: { type: integer }
         balances: { type: array, items: { $ref: "#/components/schemas/AdminBalance" } }
         positions: { $ref: "#/components/schemas/AdminPositions" }
@@ -246,12 +247,14 @@
         name: { $ref: "#/components/schemas/AccountName" }
         tradeGroup: { $ref: "#/components/schemas/Count" }
         permissions: { type: array, items: { $ref: "#/components/schemas/AccountPermission" } }
+        shortSales: { type: boolean, description: It borrows the shares that a sale of a stock lacks }
     AccountTerms:
       description: Omitted fields are unchanged.
       type: object
       properties:
         tradeGroup: { $ref: "#/components/schemas/Count" }
         permissions: { type: array, items: { $ref: "#/components/schemas/AccountPermission" } }
+        shortSales: { type: boolean, description: It cannot end while the account owes something }
     Key:
       description: "`secret` is shown once, if the server generated it."
       type: object
@@ -367,6 +370,7 @@
         asset: { type: string }
         free: { $ref: "#/components/schemas/AdminSignedDecimal" }
         locked: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        borrowed: { description: Only for an account with short sales, $ref: "#/components/schemas/AdminSignedDecimal" }
     AdminContract:
       type: object
       required: [apiSymbol, wallet, index, mark, fundingRate, nextFundingTime, pinned, openInterest]
