@@ -88,6 +88,10 @@ pub enum Command {
     Deposit(steer::Deposit),
     /// Open, close or halt the market of the running exchange, or begin an auction
     Phase(steer::Phase),
+    /// Show or change the fee and the limit for borrowing a stock
+    Lending(steer::Lending),
+    /// Recall the borrowed shares of a stock, which causes buy-ins
+    Recall(steer::Recall),
     /// Add or remove a fault in the running exchange
     #[command(subcommand)]
     Fault(steer::Fault),

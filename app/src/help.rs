@@ -15,7 +15,10 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
         "Test a bot",
         &["exec", "backtest", "certify", "drill", "market", "feed", "itch", "instruments", "fork"],
     ),
-    ("Watch and steer a bot's exchange", &["requests", "move", "deposit", "phase", "fault"]),
+    (
+        "Watch and steer a bot's exchange",
+        &["requests", "move", "deposit", "phase", "lending", "recall", "fault"],
+    ),
     ("Inspect", &["explain", "state", "report", "replay", "diff", "bundle", "inspect"]),
     (
         "Operate",
@@ -68,6 +71,8 @@ const EXAMPLES: &[&str] = &[
     "deposit USDT=5000 BTC=0.5",
     "phase trading",
     "phase halt BTCUSDT",
+    "lending STK001 --fee 25% --borrowable 0",
+    "recall STK001 100 --account demo-a",
     "fault add timeout-placed",
     "fault remove --all",
     "fault list",

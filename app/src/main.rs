@@ -197,6 +197,8 @@ fn run(command: Command) -> Result<u8> {
         Command::Move(args) => steer::move_price(&args, out)?,
         Command::Deposit(args) => steer::deposit(&args, out)?,
         Command::Phase(args) => steer::phase(&args, out)?,
+        Command::Lending(args) => steer::lending(&args, out)?,
+        Command::Recall(args) => steer::recall(&args, out)?,
         Command::Fault(command) => steer::fault(&command, out)?,
         Command::Load(args) => status = status_of(load::load(&args, &signals()?, out)?),
         Command::Top(args) => status = status_of(top::top(&args, &signals()?, out)?),

@@ -1,6 +1,7 @@
 //! The commands with which the owner of a bot watches and steers a running exchange (docs/guides/watch-a-bot.md).
 
 mod fault;
+mod lending;
 mod phase;
 mod price;
 mod requests;
@@ -21,6 +22,7 @@ use crate::running_exchange::RunningExchange;
 use crate::tips::command_for;
 use crate::which_exchange::{Purpose, Role};
 pub use fault::{Fault, fault};
+pub use lending::{Lending, Recall, lending, recall};
 pub use phase::{Phase, phase};
 pub use price::{Move, move_price};
 pub use requests::{Requests, requests};

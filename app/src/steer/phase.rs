@@ -83,7 +83,7 @@ pub fn phase(args: &Phase, out: &mut dyn Write) -> Result<()> {
 }
 
 /// Returns the named instruments, or else the listed ones that have a calendar.
-fn choose(client: &AdminClient, symbols: &[String]) -> Result<Vec<Value>> {
+pub(super) fn choose(client: &AdminClient, symbols: &[String]) -> Result<Vec<Value>> {
     let all = client.get("instruments")?;
     let all = all.as_array().context("the exchange lists no symbols")?;
     if symbols.is_empty() {
@@ -183,7 +183,7 @@ fn write_statuses(instruments: &[Value], out: &mut dyn Write) -> Result<()> {
     Ok(())
 }
 
-fn symbol_of(instrument: &Value) -> &str {
+pub(super) fn symbol_of(instrument: &Value) -> &str {
     instrument["symbol"].as_str().unwrap_or_default()
 }
 
