@@ -20,11 +20,12 @@ use protocol::{
 
 use super::Views;
 use super::futures_checkpoint::{self, FuturesCheckpoint, local_accounts};
+use super::loans_checkpoint::{LoansCheckpoint, is_buy_in, remove_loans};
 
 /// The maximum number of checkpoints.
 pub const CHECKPOINTS_MAX: usize = 64;
 
-/// The balances, open orders, positions and instrument statuses at one time.
+/// The balances, debts, open orders, positions and instrument statuses at one time.
 #[derive(Debug, Clone)]
 pub struct Checkpoint {
     pub stamp: Stamp,
@@ -36,6 +37,7 @@ pub struct Checkpoint {
     /// The phases of the stocks that were halted.
     halted_phases: Vec<(Symbol, InstrumentStatus)>,
     futures: FuturesCheckpoint,
+    loans: LoansCheckpoint,
     /// The outcome of the last revert to it, as JSON.
     pub last_revert: Option<String>,
 }
@@ -49,6 +51,7 @@ impl Checkpoint {
             statuses: statuses(views),
             halted_phases: halted_phases(views),
             futures: FuturesCheckpoint::of(views),
+            loans: LoansCheckpoint::of(views),
             last_revert: None,
         }
     }
@@ -58,9 +61,9 @@ impl Checkpoint {
         self.orders.len() + self.futures.algo_orders.len()
     }
 
-    /// Returns the commands that remove the positions of all users.
+    /// Returns the commands that remove the positions and the debts of all users.
     pub fn remove_positions(views: &Views) -> Vec<Command> {
-        futures_checkpoint::remove_positions(views)
+        remove_loans(views).chain(futures_checkpoint::remove_positions(views)).collect()
     }
 
     /// Returns the commands that restore the checkpoint. All open orders and positions must be gone.
@@ -68,6 +71,9 @@ impl Checkpoint {
         // The orders reuse the client order ids of orders that were just closed.
         let window_s = Some(views.controls.idempotency_window_s).filter(|window_s| *window_s > 0);
         let mut commands: Vec<Command> = window_s.map(|_| set_window(0)).into_iter().collect();
+        // A buy-in or a fee can have made a new debt since the others were removed.
+        commands.extend(remove_loans(views));
+        commands.extend(self.loans.restore_settings(views));
         commands.extend(openings(views));
         commands.extend(self.transfers(views));
         commands.extend(self.futures.restore_settings(views));
@@ -88,6 +94,7 @@ impl Checkpoint {
         commands.extend(self.futures.algo_orders.iter().cloned());
         commands.extend(self.closings());
         commands.extend(for_opening);
+        commands.extend(self.loans.restore_loans(views));
         commands.extend(window_s.map(set_window));
         commands
     }
@@ -118,14 +125,17 @@ impl Checkpoint {
             transfers.push(
                 Transfer { envelope, transfer, account: name, asset, direction, amount }.into(),
             );
-            if account.permissions != account_permission::ALL {
+            if account.permissions & account_permission::ALL != account_permission::ALL {
                 closed.insert(account.id);
             }
         }
         // Accounts that may not deposit or withdraw get the permission temporarily.
         let closed = closed.iter().filter_map(|id| views.accounts.account(*id));
         let (opened, closed): (Vec<_>, Vec<_>) = closed
-            .map(|it| (permit(it, account_permission::ALL), permit(it, it.permissions)))
+            .map(|account| {
+                let opened = permit(account, account.permissions | account_permission::ALL);
+                (opened, permit(account, account.permissions))
+            })
             .unzip();
         opened.into_iter().chain(transfers).chain(closed).collect()
     }
@@ -205,6 +215,7 @@ fn open(views: &Views) -> Vec<Command> {
     let accounts = &views.accounts;
     let ids = local_accounts(views).flat_map(Account::all_open);
     let mut orders: Vec<&Order> = ids.filter_map(|id| accounts.any_order(id)).collect();
+    orders.retain(|order| !is_buy_in(views, order));
     orders.sort_unstable_by_key(|order| (order.contract.and(order.working), order.id));
     let mut lists: BTreeMap<OrderListId, Vec<&Order>> = BTreeMap::new();
     for order in orders.iter().filter(|order| order.is_of_list()) {

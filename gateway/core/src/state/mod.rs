@@ -26,6 +26,7 @@ pub mod lending;
 pub mod limits;
 pub mod link;
 pub mod lists;
+mod loans_checkpoint;
 pub mod long_queries;
 mod order_core;
 mod order_state;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use gateway_core::error::ApiError;
 use gateway_core::state::checkpoints::Checkpoint;
 use protocol::command::MassCancel;
-use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause};
+use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause, RejectReason};
 use tracing::warn;
 
 use super::checkpoints::no_such;
@@ -29,6 +29,11 @@ struct Outcome {
 
 impl Outcome {
     fn fail(&mut self, command: &Command, error: &ApiError) {
+        // A buy-in has repaid that debt meanwhile.
+        let is_done = *error == ApiError::plain(RejectReason::NoChange);
+        if is_done && matches!(command, Command::SetLoan(_)) {
+            return;
+        }
         let step = describe(command);
         // Otherwise the exchange could not execute it, and the later steps would fail or come too early.
         if error.status < 500 {
@@ -145,6 +150,12 @@ fn describe(command: &Command) -> String {
         Command::SetLeverage(_) | Command::SetMarginType(_) | Command::SetPositionMode(_) => {
             "a futures setting of an account".to_owned()
         }
+        Command::SetLoan(loan) => format!("borrowed {} of {}", loan.asset, loan.account),
+        Command::RecallShares(recall) => {
+            format!("buy-in of {} for {}", recall.symbol, recall.account)
+        }
+        Command::SetMarginRates(_) => "the margin rates".to_owned(),
+        Command::SetLendingTerms(set) => format!("lending terms of {}", set.symbol),
         Command::SetCountdown(_) => "the countdown of an account".to_owned(),
         Command::SetContractPrices(_) => "the prices of a contract".to_owned(),
         _ => "command".to_owned(),
