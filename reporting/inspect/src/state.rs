@@ -61,6 +61,13 @@ struct StateView<'a> {
     has_accounts: bool,
 }
 
+struct ShownBalance {
+    asset: String,
+    free: String,
+    locked: String,
+    borrowed: Option<String>,
+}
+
 impl<'a> StateView<'a> {
     fn of(engine: &'a Engine, filter: &StateFilter) -> Result<StateView<'a>> {
         let venue = VenueState::of(engine);
@@ -118,13 +125,20 @@ impl<'a> StateView<'a> {
         levels.map(|it| (it.price.to_string(), it.quantity.to_string(), it.orders)).collect()
     }
 
-    /// Asset, free and locked. Zero balances are left out.
-    fn balances(&self, account: AccountId) -> Vec<(String, String, String)> {
+    /// Zero balances without a debt are left out.
+    fn balances(&self, account: AccountId) -> Vec<ShownBalance> {
         let balance = |asset| {
             let (free, locked) = self.engine.balance(account, asset);
-            let name = self.venue.asset_name(asset)?.to_string();
-            let is_zero = free.is_zero() && locked.is_zero();
-            (!is_zero).then(|| (name, free.to_string(), locked.to_string()))
+            let borrowed = self.engine.borrowed(account, asset);
+            if free.is_zero() && locked.is_zero() && borrowed.is_zero() {
+                return None;
+            }
+            Some(ShownBalance {
+                asset: self.venue.asset_name(asset)?.to_string(),
+                free: free.to_string(),
+                locked: locked.to_string(),
+                borrowed: (!borrowed.is_zero()).then(|| borrowed.to_string()),
+            })
         };
         self.venue.assets().filter_map(balance).collect()
     }
@@ -172,9 +186,13 @@ impl<'a> StateView<'a> {
         });
         let accounts = self.accounts.iter().filter(|_| self.has_accounts).map(|(name, id)| {
             let balances = self.balances(*id).into_iter();
-            let balances = balances.map(
-                |(asset, free, locked)| json!({ "asset": asset, "free": free, "locked": locked }),
-            );
+            let balances = balances.map(|ShownBalance { asset, free, locked, borrowed }| {
+                let mut json = json!({ "asset": asset, "free": free, "locked": locked });
+                if let Some(borrowed) = borrowed {
+                    json["borrowed"] = borrowed.into();
+                }
+                json
+            });
             let orders = self.orders.iter().filter(|order| order.request.account == *id);
             json!({
                 "account": name.as_str(),
@@ -300,8 +318,9 @@ impl<'a> StateView<'a> {
             let balances = self.balances(*id);
             let orders = self.orders.iter().filter(|order| order.request.account == *id);
             writeln!(out, "\n{name}")?;
-            for (asset, free, locked) in balances {
-                writeln!(out, "  {asset:<10}{free:>24} free{locked:>24} locked")?;
+            for ShownBalance { asset, free, locked, borrowed } in balances {
+                let debt = borrowed.map(|debt| format!("{debt:>24} borrowed")).unwrap_or_default();
+                writeln!(out, "  {asset:<10}{free:>24} free{locked:>24} locked{debt}")?;
             }
             self.write_futures(*id, out)?;
             for order in orders {
