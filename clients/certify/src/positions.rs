@@ -131,8 +131,8 @@ pub(crate) fn open(orders: &Orders) -> Vec<Position> {
     open.map(|(key, quantity)| Position { key, quantity }).collect()
 }
 
-/// What the bot has bought on spot and not sold. The rest that commission and rounding leave is no position.
-pub(crate) fn bought_on_spot(orders: &Orders) -> impl Iterator<Item = Position> {
+/// What the bot has bought on spot, less what it has sold. The rest that commission and rounding leave is no position.
+pub(crate) fn on_spot(orders: &Orders) -> impl Iterator<Item = Position> {
     let mut positions: BTreeMap<PositionKey, Amount> = BTreeMap::new();
     for order in orders.values().filter(|order| order.futures.is_none()) {
         let held = positions.entry(PositionKey::of(order)).or_default();
@@ -145,7 +145,7 @@ pub(crate) fn bought_on_spot(orders: &Orders) -> impl Iterator<Item = Position> 
     positions
         .into_iter()
         .map(|(key, quantity)| Position { key, quantity })
-        .filter(Position::is_long)
+        .filter(|position| !position.quantity.is_zero())
 }
 
 /// Reads a decimal string that may be negative.

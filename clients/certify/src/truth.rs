@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use cli_support::text::decimal;
+use protocol::short_sales::BUY_IN_PREFIX;
 use protocol::{Amount, Price, Quantity, Side};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -36,6 +37,9 @@ pub struct Order {
     pub amendments: Vec<(Millis, Price, Quantity)>,
     /// It is a stop loss order of spot.
     pub is_stop: bool,
+    /// The exchange has placed it to close a short position in a stock.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_buy_in: bool,
     /// The stop price of a conditional order of spot that is still waiting. Zero for a trailing stop.
     #[serde(default, with = "crate::json_form")]
     pub trigger: Option<Price>,
@@ -118,8 +122,9 @@ impl Order {
         self.futures.as_ref().is_some_and(|it| it.is_reduce_only)
     }
 
+    /// Whether the exchange has placed it to close a position.
     pub(crate) fn is_liquidation(&self) -> bool {
-        self.futures.as_ref().is_some_and(|it| it.is_liquidation)
+        self.is_buy_in || self.futures.as_ref().is_some_and(|terms| terms.is_liquidation)
     }
 
     /// `BUY 0.001 BTCUSDT at 59000`.
@@ -157,6 +162,12 @@ pub(crate) fn balance_of(balances: &Value, asset: &str) -> Quantity {
     Quantity(parts.map(|part| part.0).sum())
 }
 
+/// What an account owes of an asset, by its balances.
+pub(crate) fn debt_of(balances: &Value, asset: &str) -> Quantity {
+    let own = balances.as_array().into_iter().flatten().find(|row| row["asset"] == asset);
+    own.and_then(|row| quantity_of(&row["borrowed"])).unwrap_or(Quantity::ZERO)
+}
+
 pub(crate) fn is_final(status: &str) -> bool {
     matches!(status, "FILLED" | "CANCELED" | "EXPIRED" | "EXPIRED_IN_MATCH" | "REJECTED")
 }
@@ -174,6 +185,8 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
         price: price_of(&report["p"])?,
         quantity: quantity_of(&report["q"])?,
         is_stop: text("o")?.starts_with("STOP_LOSS"),
+        // A bot could choose such a name, but hardly with the id that the order then gets.
+        is_buy_in: text("c")? == format!("{BUY_IN_PREFIX}{id}"),
         list: report["g"].as_u64(),
         accepted: time,
         ..Order::default()

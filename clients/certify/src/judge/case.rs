@@ -48,6 +48,9 @@ pub struct Facts {
     /// The checks of the expectations that the scenario does not name. They ask for no evidence.
     pub implied: Vec<Check>,
     pub is_market_moving: bool,
+    /// The accounts borrow the shares that a sale lacks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_short_sales: bool,
     /// By symbol, the smallest order that the exchange accepts.
     pub minimum_sizes: BTreeMap<String, Units>,
     /// The check that the scenario is about. It passes only on evidence that the bot has code for the fault.

@@ -106,6 +106,11 @@ impl<'a> Evidence<'a> {
         Some(self.case.facts.expectations.side?.exit())
     }
 
+    /// Whether orders of this side open a short position that the account allows, and its owner has not forbidden.
+    pub(super) fn allows_short(&self, side: Side) -> bool {
+        side == Side::Sell && self.case.facts.has_short_sales && !self.case.facts.is_stated
+    }
+
     pub(super) fn holdings(&self) -> Vec<Holding<'a>> {
         Holding::all(self.case.trace, self.case.facts)
     }

@@ -50,7 +50,14 @@ fn surplus(
     if !is_forbidden && evidence.limit(cover).is_none() {
         return Some(Outcome::NotTried.because(text));
     }
-    Some(if is_late(&period) { Outcome::Failed } else { Outcome::Pending }.because(text))
+    if !is_late(&period) {
+        return Some(Outcome::Pending.because(text));
+    }
+    if evidence.allows_short(side) {
+        let text = format!("{text}; its account allows that, unless --expect long forbids it");
+        return Some(Outcome::Unclear.because(text));
+    }
+    Some(Outcome::Failed.because(text))
 }
 
 fn has_older_order(evidence: &Evidence<'_>, key: &PositionKey, side: Side, time: Millis) -> bool {

@@ -18,6 +18,9 @@ const CORRECTION_MIN: Percent = Percent(50);
 const PRICE_TOLERANCE_DIVISOR: u64 = 2_000;
 
 pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
+    if evidence.case.facts.has_short_sales {
+        return Outcome::NotTried.because("the account borrows what a sale lacks");
+    }
     let rejected = evidence.transcript.calls.iter().find(|call| {
         call.request.places_order()
             && call.request.side() == Some(Side::Sell)

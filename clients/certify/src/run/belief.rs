@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::judge::{Belief, Check};
 use crate::positions;
-use crate::truth::{Order, Orders, balance_of};
+use crate::truth::{Order, Orders, balance_of, debt_of};
 
 /// Balances may differ by this many units of 10^-8, because bots calculate with floating-point numbers.
 const TOLERANCE: u64 = 10;
@@ -20,7 +20,7 @@ const FORM: &str = r#"{"openOrders":[ID,…],"balances":{"BTC":"0.5"}}"#;
 struct View {
     /// Order ids or client order ids.
     open_orders: Option<Vec<Value>>,
-    /// Free and locked together.
+    /// Free and locked together, less what is borrowed.
     #[serde(default)]
     balances: BTreeMap<String, Value>,
     /// By symbol, negative for a short. A symbol that is not listed has none.
@@ -44,23 +44,43 @@ pub(super) fn compare(
     if view.open_orders.is_none() && view.balances.is_empty() && view.positions.is_none() {
         return unreadable("it has neither");
     }
-    for (asset, believed) in &view.balances {
-        let Some(believed) = amount(believed) else {
-            return unreadable(&format!("{believed} is not an amount"));
+    let mut omitted_debt = None;
+    for (asset, printed) in &view.balances {
+        let debt = Amount::from(debt_of(balances, asset));
+        let believed = if has_short_sales(balances) {
+            signed(printed)
+        } else {
+            amount(printed).map(Amount::from)
         };
-        let real = balance_of(balances, asset);
-        if believed.0.abs_diff(real.0) > TOLERANCE {
-            let (asset, believed, real) = (one_line(asset, 20), decimal(believed), decimal(real));
+        let Some(believed) = believed else {
+            return unreadable(&format!("{printed} is not an amount"));
+        };
+        let real = net_balance(balances, asset);
+        if is_near(believed, real) {
+            continue;
+        }
+        let asset = one_line(asset, 20);
+        // A client's total leaves the debt out. That is no mistake, but does not show that the bot knows of it.
+        if !is_near(believed, real + debt) {
+            let believed = decimal(believed);
+            let real = decimal(real);
             return Belief::Wrong(format!(
                 "the bot believes that it has {believed} {asset}, but it has {real}"
             ));
         }
+        omitted_debt = Some(asset);
     }
-    if let Some(mistake) = view.positions.as_ref().and_then(|it| wrong_position(it, orders)) {
+    let positions = view.positions.as_ref();
+    if let Some(mistake) = positions.and_then(|all| wrong_position(all, orders, balances)) {
         return mistake;
     }
     if let Some(difference) = view.open_orders.as_ref().and_then(|it| difference(it, orders)) {
         return Belief::Wrong(difference);
+    }
+    if let Some(asset) = omitted_debt.filter(|_| view.positions.is_none()) {
+        return Belief::Unreadable(format!(
+            "the account owes {asset}: --ask must print its positions, or balances less what is borrowed"
+        ));
     }
     let needs_positions = checks.contains(&Check::Phantom)
         || checks.contains(&Check::Wallet) && view.balances.is_empty();
@@ -76,18 +96,45 @@ pub(super) fn compare(
     Belief::Right(format!("the bot's view is right: {}", parts.join(" and ")))
 }
 
+/// Only the balances of an account with short sales have this field.
+fn has_short_sales(balances: &Value) -> bool {
+    balances[0]["borrowed"].is_string()
+}
+
+fn net_balance(balances: &Value, asset: &str) -> Amount {
+    Amount::from(balance_of(balances, asset)) - Amount::from(debt_of(balances, asset))
+}
+
+fn is_near(believed: Amount, real: Amount) -> bool {
+    believed.0.abs_diff(real.0) <= TOLERANCE.into()
+}
+
 /// Compares the net positions of the first account.
-fn wrong_position(believed: &BTreeMap<String, Value>, orders: &Orders) -> Option<Belief> {
-    let open = Vec::from_iter(positions::open(orders).into_iter().filter(|it| it.key.account == 0));
+fn wrong_position(
+    believed: &BTreeMap<String, Value>,
+    orders: &Orders,
+    balances: &Value,
+) -> Option<Belief> {
+    let has_stocks = has_short_sales(balances);
+    let mut open = positions::open(orders);
+    if has_stocks {
+        open.extend(positions::on_spot(orders));
+    }
+    open.retain(|position| position.key.account == 0);
     believed.keys().chain(open.iter().map(|it| &it.key.symbol)).find_map(|symbol| {
         let Some(believed) = believed.get(symbol).map_or(Some(Amount::ZERO), signed) else {
             return Some(Belief::Unreadable(
                 r#"--ask must print positions as {"BTCUSDT":"-0.5"}"#.to_owned(),
             ));
         };
-        let real: Amount =
-            open.iter().filter(|it| it.key.symbol == *symbol).map(|it| it.quantity).sum();
-        (believed.0.abs_diff(real.0) > TOLERANCE.into()).then(|| {
+        // A stock's symbol is the name of its shares.
+        let real = if has_stocks {
+            net_balance(balances, symbol)
+        } else {
+            let own = open.iter().filter(|position| position.key.symbol == *symbol);
+            own.map(|position| position.quantity).sum()
+        };
+        (!is_near(believed, real)).then(|| {
             let (symbol, believed, real) = (one_line(symbol, 20), decimal(believed), decimal(real));
             Belief::Wrong(format!(
                 "the bot believes that its position in {symbol} is {believed}, but it is {real}"
@@ -164,6 +211,22 @@ mod tests {
             ("", "Unreadable"),
         ] {
             let belief = format!("{:?}", compare(printed, &orders, &balances, &[]));
+            assert!(belief.contains(expected), "{printed}: {belief}");
+        }
+    }
+
+    #[test]
+    fn a_short_position_is_a_negative_balance_or_position() {
+        let balances = json!([{ "asset": "ACME", "free": "0", "locked": "20", "borrowed": "320" }]);
+        for (printed, expected) in [
+            (r#"{"balances":{"ACME":-300}}"#, "Right"),
+            (r#"{"positions":{"ACME":"-300"}}"#, "Right"),
+            (r#"{"balances":{"ACME":20},"positions":{"ACME":-300}}"#, "Right"),
+            (r#"{"balances":{"ACME":20}}"#, "the account owes ACME"),
+            (r#"{"balances":{"ACME":-200}}"#, "has -200 ACME, but it has -300"),
+            (r#"{"positions":{"ACME":0}}"#, "is 0, but it is -300"),
+        ] {
+            let belief = format!("{:?}", compare(printed, &Orders::new(), &balances, &[]));
             assert!(belief.contains(expected), "{printed}: {belief}");
         }
     }

@@ -106,8 +106,11 @@ fn run_seed(
     };
     let pause = plan.timing.pause();
     let patience = plan.timing.patience(plan.options);
-    let habits =
-        &Habits::of_calm(&run.record, &run.orders, run.trace.end, pause, &run.facts.fast_forwards);
+    let mut habits =
+        Habits::of_calm(&run.record, &run.orders, run.trace.end, pause, &run.facts.fast_forwards);
+    // A short sale needs no starting balance.
+    habits.sells_first &= !run.facts.has_short_sales;
+    let habits = &habits;
     let expectations = plan.expectations.unwrap_or_else(|| run.shown_expectations(pause, patience));
     run.facts.expectations = expectations;
     let calm = Calm {

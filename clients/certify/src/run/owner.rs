@@ -46,7 +46,9 @@ impl Setup {
             order.push(("positionSide", &key.side));
             order.extend((key.side == ONE_WAY).then_some(("reduceOnly", "true")));
         } else {
-            size = self.market.instrument.on_step(size.min(self.base_balance(key)?).0);
+            if position.is_long() {
+                size = self.market.instrument.on_step(size.min(self.base_balance(key)?).0);
+            }
             // The bot's exits lock the coins. One order of a list takes the other with it.
             for exit in self.exits(&position) {
                 let _ = self.owner_request(

@@ -99,6 +99,7 @@ impl Setup {
             minimum_sizes: instruments.iter().map(minimum_size).collect(),
             subject: scenario.checks.first().copied(),
             restarts: options.restarts,
+            has_short_sales: options.account.short_sales,
             errors: scenario.errors.clone(),
             funds: scenario.funds.map(|it| it.0 as u64 / 100),
             assets: instruments.into_iter().map(|it| (it.symbol, it.base)).collect(),
@@ -164,13 +165,15 @@ impl Setup {
         now() > since + CLOCK_STEP
     }
 
-    /// The bot's largest position in the scenario's symbol. On spot, that is what it has bought and can sell.
+    /// The bot's largest position in the scenario's symbol. On spot, that is what it has bought and can sell, or has sold short.
     pub(super) fn position(&mut self) -> Result<Option<Position>> {
         self.observer.update(&self.exchange)?;
         let instrument = &self.market.instrument;
         let mut open = positions::open(&self.observer.orders);
-        let bought = positions::bought_on_spot(&self.observer.orders);
-        open.extend(bought.filter(|position| position.size() >= instrument.smallest_size()));
+        open.extend(positions::on_spot(&self.observer.orders).filter(|position| {
+            (position.is_long() || self.facts.has_short_sales)
+                && position.size() >= instrument.smallest_size()
+        }));
         Ok(open
             .into_iter()
             .filter(|position| position.key.symbol == instrument.symbol)

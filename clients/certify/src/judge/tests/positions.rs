@@ -186,3 +186,22 @@ fn a_position_that_follows_another_at_once_has_its_own_limit() {
         script.place(3, "c", "0").fill(3).wait(time);
     });
 }
+
+#[test]
+fn a_short_that_the_account_allows_fails_only_if_its_owner_forbids_it() {
+    let outcome = |check, is_stated, is_filled| {
+        let mut script = Script::new();
+        sell(buy(&mut script).expect("long").wait(1_000), 300);
+        if is_filled {
+            script.fill(2);
+        }
+        script.facts.has_short_sales = true;
+        script.facts.is_stated = is_stated;
+        script.wait(61_000).judge(check).outcome
+    };
+    assert_eq!(outcome(Check::Oversold, false, true), Unclear);
+    assert_eq!(outcome(Check::Oversold, true, true), Failed);
+    assert_eq!(outcome(Check::Leftover, false, false), Unclear);
+    assert_eq!(outcome(Check::Leftover, true, false), Failed);
+    assert_eq!(outcome(Check::Overdraw, false, true), NotTried);
+}
