@@ -2,6 +2,17 @@ import pytest
 from support.exchange import demo
 
 SETTINGS = ["--set", "server.rate_limits=false", "--set", "server.listen_keys=true"]
+STOCK = """
+[[instrument]]
+symbols = ["ACME"]
+quote = "USDT"
+reference_price = "100"
+generated = false
+
+[[account]]
+name = "demo-a"
+short_sales = true
+"""
 
 
 @pytest.fixture(scope="session")
@@ -13,5 +24,7 @@ def env(binary, tmp_path_factory):
             "--set", f"feed.ws_urls=binance={source.env['BASE_WS']}",
             "--set", f"feed.rest_urls=binance={source.env['BASE_HTTP']}",
         ]  # fmt: skip
-        with demo(binary, tmp_path_factory.mktemp("demo"), *SETTINGS, *mirror) as exchange:
+        stock = tmp_path_factory.mktemp("stock") / "stock.toml"
+        stock.write_text(STOCK)
+        with demo(binary, tmp_path_factory.mktemp("demo"), *SETTINGS, *mirror, "--config", str(stock)) as exchange:
             yield exchange.env

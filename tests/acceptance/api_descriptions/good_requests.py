@@ -230,7 +230,7 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
     money = {"account": "demo-a", "asset": "USDT", "amount": "1"}
     return {
         "adminDefineAccount": [{"name": "carol"}],
-        "adminChangeAccount": [{"tradeGroup": 7}],
+        "adminChangeAccount": [{"tradeGroup": 7, "shortSales": True}],
         "adminAddKey": [{}, {"key": "given", "secret": "secret"}],
         "adminChangeKey": [{"permissions": ["TRADE"]}],
         "adminDeposit": [money],
@@ -241,6 +241,9 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSetCalendar": [{"entries": [{"days": "mon-fri", "time": "09:00:00", "status": "TRADING"}]}],
         "adminSetLastClose": [{"price": "100.5"}],
         "adminSetPhase": [{"phase": "TRADING"}, {"phase": "CLOSING_AUCTION"}],
+        "adminSetMarginRates": [{"initial": "0.6"}],
+        "adminSetLending": [{"borrowFee": "0.05", "borrowable": "5000"}],
+        "adminRecall": [{"quantity": "1"}],
         "adminEndDay": [{}],
         "adminPutFault": [HARMLESS_FAULT],
         "adminAddLane": [{"name": "named", "record": True}],
@@ -279,6 +282,11 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
         # Only the first of these requests changes something.
         url = f"{HTTP}/admin/v1/instruments/BNBUSDT/calendar"
         assert requests.put(url, json=calendar | {"tradingDays": True}, headers=ADMIN).status_code in [200, 409]
+    if operation.path.endswith(("/lending", "/recall")):
+        there["symbol"] = "ACME"
+    if operation.path.endswith("/recall"):
+        # The sale borrows its shares while it is open.
+        call("POST", "order", **SELL | {"symbol": "ACME"})
     if operation.path.endswith("/mirror"):
         there["symbol"] = "BTCUSDT"
     if operation.path.endswith(("/prices", "/funding", "/move", "/positions/{symbol}")):
