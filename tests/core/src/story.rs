@@ -29,6 +29,7 @@ fn story_commands_are_read_back_as_they_were_written() {
     read_back(RandomLog::new(3, shape));
     read_back(RandomLog::extended(4, shape));
     read_back(RandomLog::stocks(4, shape));
+    read_back(RandomLog::short_sales(4, shape));
     read_back(RandomLog::futures(5, shape));
 }
 

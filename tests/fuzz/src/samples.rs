@@ -32,6 +32,7 @@ fn collect() -> Samples {
         (RandomLog::extended(5, shape), STEPS),
         (RandomLog::futures(5, shape), STEPS / 4),
         (RandomLog::stocks(5, shape), STEPS / 4),
+        (RandomLog::short_sales(5, shape), STEPS / 4),
     ] {
         let (mut slots, mut engine) = (slots(), Engine::new());
         for sequence in 1..=steps {

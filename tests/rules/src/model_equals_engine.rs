@@ -151,7 +151,8 @@ mod random_markets {
         let mut of_commands = std::collections::BTreeSet::new();
         let pairs = (0..48).map(|seed| RandomLog::extended(seed, shape(seed)));
         let stocks = (0..4).map(|seed| RandomLog::stocks(seed, shape(seed)));
-        for mut log in pairs.chain(stocks) {
+        let short_sales = (0..4).map(|seed| RandomLog::short_sales(seed, shape(seed)));
+        for mut log in pairs.chain(stocks).chain(short_sales) {
             let (mut model, mut slots) = (Model::new(), slots());
             for sequence in 1..=10_000 {
                 let (stamp, command) = slots.resolve(&log.next());
@@ -202,7 +203,7 @@ mod random_markets {
         let missing: Vec<_> = closed.filter(|it| !kinds.contains(it)).collect();
         assert!(missing.is_empty(), "never {missing:?}");
         let closings = kinds.iter().filter(|kind| kind.starts_with("closed ")).count();
-        assert_eq!(kinds.len() - closings, 58, "{kinds:?}");
+        assert_eq!(kinds.len() - closings, 65, "{kinds:?}");
         let missing: Vec<_> =
             rejections_of_version_7().filter(|it| !of_commands.contains(it)).collect();
         assert!(missing.is_empty(), "these commands were never rejected so: {missing:?}");
