@@ -24,6 +24,8 @@ pub mod flag {
     pub const PEGGED: u32 = 1 << 8;
     pub const SPOT: u32 = 1 << 9;
     pub const MARGIN: u32 = 1 << 10;
+    /// Ours: it is a stock, although its symbol is that of a pair.
+    pub const STOCK: u32 = 1 << 11;
 
     /// All flags that enable an order feature.
     pub const TRADABLE: u32 = (1 << 9) - 1;
@@ -236,9 +238,9 @@ part! {
 }
 
 impl InstrumentDefinition {
-    /// A stock's symbol is the name of its shares, where a pair's names both assets.
+    /// A stock's symbol is the name of its shares, unless a flag marks it.
     pub fn is_stock(&self) -> bool {
-        self.symbol.as_str() == self.base.as_str()
+        self.symbol.as_str() == self.base.as_str() || self.flags & flag::STOCK != 0
     }
 
     /// Everything allowed, nothing filtered: the base that tests and tools start from.

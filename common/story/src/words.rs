@@ -39,6 +39,7 @@ pub(crate) const FLAGS: &[(u32, &str)] = &[
     (flag::CANCEL_REPLACE, "cancel_replace"),
     (flag::AMEND, "amend"),
     (flag::SPOT, "spot"),
+    (flag::STOCK, "stock"),
     (flag::ICEBERG, "iceberg"),
     (flag::TRAILING_STOP, "trailing"),
     (flag::PEGGED, "pegged"),

@@ -66,7 +66,8 @@ pub(crate) struct Market {
     pub(crate) mirror: Option<Box<MirroredMarket>>,
     /// Set if the instrument is a futures contract.
     pub(crate) contract: Option<Box<Contract>>,
-    is_stock: bool,
+    /// Its shares can be borrowed, and count for margin.
+    pub(crate) is_stock: bool,
     pub(crate) lending: LendingTerms,
     pub(crate) trading_rules: TradingRules,
     pub(crate) buckets: Buckets,
@@ -116,7 +117,7 @@ impl Market {
             collection: None,
             mirror: None,
             contract: None,
-            is_stock: definition.is_stock(),
+            is_stock: false,
             lending: LendingTerms::default(),
             trading_rules: TradingRules::default(),
             buckets: Buckets::default(),
@@ -135,11 +136,6 @@ impl Market {
 
     pub(crate) fn definition(&self) -> &InstrumentDefinition {
         &self.definition
-    }
-
-    #[inline]
-    pub(crate) fn is_stock(&self) -> bool {
-        self.is_stock && self.contract.is_none()
     }
 
     #[inline]

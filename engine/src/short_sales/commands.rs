@@ -81,7 +81,7 @@ impl Engine {
 
     /// Whether it is the shares or the currency of a stock.
     pub(super) fn is_lendable(&self, asset: AssetId) -> bool {
-        let mut stocks = self.venue.markets.iter().filter(|market| market.is_stock());
+        let mut stocks = self.venue.markets.iter().filter(|market| market.is_stock);
         stocks.any(|market| market.base == asset || market.quote == asset)
     }
 
@@ -95,7 +95,7 @@ impl Engine {
 
     fn stock_named(&mut self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
         let instrument = self.instrument_of(symbol)?;
-        require(self.venue.market_mut(instrument).is_stock(), RejectReason::NotAStock)?;
+        require(self.venue.market_mut(instrument).is_stock, RejectReason::NotAStock)?;
         Ok(instrument)
     }
 }

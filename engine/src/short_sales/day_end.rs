@@ -18,7 +18,7 @@ impl Engine {
         out: &mut EventBuffer,
     ) {
         let market = self.venue.market(instrument).expect("the instrument exists");
-        if self.short_sales.loans.is_empty() || !market.is_stock() {
+        if self.short_sales.loans.is_empty() || !market.is_stock {
             return;
         }
         let shares = market.base;

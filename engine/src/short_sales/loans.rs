@@ -27,7 +27,7 @@ impl Engine {
         market: &Market,
     ) -> Result<Amount, RejectReason> {
         let asset = market.paying_asset(order.side);
-        if !market.is_stock() {
+        if !market.is_stock {
             // What it buys here counts for no margin, so it may spend only what it could withdraw.
             let is_funded = needed <= self.withdrawable(order.account, asset);
             return require(is_funded, RejectReason::InsufficientBalance).map(|()| Amount::ZERO);

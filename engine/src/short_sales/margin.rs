@@ -7,9 +7,6 @@ use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Phase;
 use crate::order_manager::ledger::Entry;
 use crate::order_manager::lists::Stage;
-use crate::order_manager::orders::Owner;
-use alloc::vec::Vec;
-use core::cell::Cell;
 use protocol::command::OrderRequest;
 use protocol::futures::mul_div;
 use protocol::short_sales::{StockMargin, StockPosition, own_price};
@@ -53,7 +50,7 @@ impl Engine {
 
     /// The margin of an account that may sell short, with a new order on a stock.
     pub fn margin_with_order(&self, request: &OrderRequest) -> Option<StockMargin> {
-        let market = self.venue.market(request.instrument).filter(|market| market.is_stock())?;
+        let market = self.venue.market(request.instrument).filter(|market| market.is_stock)?;
         let quantity = match request.quantity_unit {
             QuantityUnit::Base => request.quantity,
             QuantityUnit::Quote => self.fit(request, market).ok()?.0.quantity,
@@ -176,54 +173,5 @@ impl Engine {
         };
         !self.ledger.entry_or_empty(account, currency).borrowed.is_zero()
             || self.short_sales.stocks_of(account).iter().any(is_owed)
-    }
-
-    /// The stock whose shares this asset is.
-    pub(super) fn stock_of(&self, asset: AssetId) -> Option<&Market> {
-        let name = self.venue.assets.get((asset.0 as usize).checked_sub(1)?)?;
-        let instrument = self.venue.instrument_named(&Text::new(name.as_str()).ok()?)?;
-        self.venue.market(instrument).filter(|market| market.is_stock())
-    }
-
-    fn account_stock(&self, account: AccountId, market: &Market) -> Option<AccountStock> {
-        let shares = self.ledger.find(account, market.base)?;
-        let owner = self.orders.find_owner(Owner { account, instrument: market.id });
-        Some(AccountStock { instrument: market.id, shares, owner, cached: Cell::new(None) })
-    }
-
-    pub(super) fn find_stocks(&self, account: AccountId) -> Vec<AccountStock> {
-        let stocks = self.venue.markets.iter().filter(|market| market.is_stock());
-        stocks.filter_map(|market| self.account_stock(account, market)).collect()
-    }
-
-    /// Updates the account's list of stocks, after it may have got its first shares or its first order of this asset.
-    #[cold]
-    pub(crate) fn track_stock(&mut self, account: AccountId, asset: AssetId) {
-        if !self.may_sell_short(account) {
-            return;
-        }
-        let found = self.stock_of(asset).and_then(|market| self.account_stock(account, market));
-        let Some(stock) = found else { return };
-        let stocks = self.short_sales.stocks.entry(account).or_default();
-        match stocks.binary_search_by_key(&stock.instrument, |listed| listed.instrument) {
-            Ok(index) => stocks[index] = stock,
-            Err(index) => stocks.insert(index, stock),
-        }
-    }
-
-    /// Accounts can hold an asset before it is listed as a stock.
-    pub(crate) fn track_new_stock(&mut self, shares: AssetId) {
-        for account in Vec::from_iter(self.short_sales.stocks.keys().copied()) {
-            self.track_stock(account, shares);
-        }
-    }
-
-    /// Builds or drops the account's list of stocks, as its permission asks.
-    pub(crate) fn track_account(&mut self, account: AccountId) {
-        if self.may_sell_short(account) {
-            self.short_sales.stocks.insert(account, self.find_stocks(account));
-        } else {
-            self.short_sales.stocks.remove(&account);
-        }
     }
 }

@@ -9,3 +9,4 @@ mod loans;
 pub(crate) mod margin;
 mod snapshot;
 pub(crate) mod state;
+mod stocks;

@@ -91,15 +91,14 @@ impl Engine {
         }
         if view.is::<LendingTermsSet>() {
             let LendingTermsSet { instrument, terms } = view.decode()?;
-            if !self.venue.market(instrument).is_some_and(Market::is_stock) {
+            if self.venue.market(instrument).is_none() {
                 return Ok(false);
             }
             self.venue.market_mut(instrument).lending = terms;
             return Ok(terms.borrowable.is_valid());
         }
         let buy_in: BuyInSet = view.decode()?;
-        let stock = self.venue.market(buy_in.instrument).filter(|market| market.is_stock());
-        let Some(market) = stock else { return Ok(false) };
+        let Some(market) = self.venue.market(buy_in.instrument) else { return Ok(false) };
         Ok(self.short_sales.buy_ins.insert((buy_in.account, market.base), buy_in).is_none())
     }
 

@@ -14,6 +14,8 @@ pub(crate) struct ShortSales {
     pub(super) buy_ins: BTreeMap<(AccountId, AssetId), BuyInSet>,
     /// The accounts whose maintenance margin is due, each with a currency. Empty between commands.
     pub(super) due_for_check: BTreeSet<(AccountId, AssetId)>,
+    /// Derived from the definitions: the stock of each asset that is the shares of one.
+    pub(super) stock_by_shares: BTreeMap<AssetId, InstrumentId>,
     /// Derived from the ledger: the loans of each asset that anybody has borrowed.
     pub(super) loans: BTreeMap<AssetId, Loans>,
     /// Derived from the ledger: the stocks of each account that may sell short, by instrument.

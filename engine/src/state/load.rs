@@ -128,9 +128,7 @@ impl Engine {
             })
         })?;
         times.in_batches(bytes, |batch| engine.load_times(batch))?;
-        for account in 1..engine.venue.accounts.len() as u32 {
-            engine.track_account(AccountId(account));
-        }
+        engine.classify_all_instruments();
         engine.check_all_invariants().map_err(|what| LoadError::Unsound { what })?;
         Ok(engine)
     }

@@ -118,7 +118,14 @@ impl Engine {
             if current == definition {
                 return Err(RejectReason::NoChange);
             }
-            market.define(definition);
+            let changes_stock = current.is_stock() != definition.is_stock();
+            if changes_stock {
+                self.check_nothing_is_lent()?;
+            }
+            self.venue.market_mut(id).define(definition);
+            if changes_stock {
+                self.classify_all_instruments();
+            }
         } else {
             if self.is_wallet_name(&definition.base) || self.is_wallet_name(&definition.quote) {
                 return Err(RejectReason::AssetMismatch);
@@ -127,7 +134,7 @@ impl Engine {
             let base = self.define_asset(definition.base, out);
             let quote = self.define_asset(definition.quote, out);
             self.add_market(base, quote, *definition);
-            self.track_new_stock(base);
+            self.classify_instrument(InstrumentId(self.venue.markets.len() as u32));
             if definition.status.is_auction() {
                 let market = self.venue.markets.last_mut().expect("it was added");
                 market.collect();

@@ -115,8 +115,11 @@ impl Model {
     }
 
     fn is_stock(&self, id: InstrumentId) -> bool {
-        let definition = &self.instrument(id).definition;
-        definition.symbol.as_str() == definition.base.as_str() && !self.is_contract(id)
+        let shares = self.instrument(id).base;
+        let mut listings = self.instruments.iter().filter(|listing| listing.base == shares);
+        let first =
+            listings.find(|listing| listing.definition.is_stock() && !self.is_contract(listing.id));
+        first.is_some_and(|first| first.id == id)
     }
 
     fn stocks(&self) -> Vec<&Instrument> {
@@ -139,6 +142,10 @@ impl Model {
 
     pub(super) fn has_debts(&self, account: AccountId) -> bool {
         self.short_sales.debts.keys().any(|(debtor, _)| *debtor == account)
+    }
+
+    pub(super) fn is_anything_lent(&self) -> bool {
+        !self.short_sales.debts.is_empty()
     }
 
     fn borrowers(&self, asset: AssetId) -> Vec<AccountId> {

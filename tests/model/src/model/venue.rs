@@ -84,6 +84,9 @@ impl Model {
             if known == definition {
                 return Err(RejectReason::NoChange);
             }
+            if known.is_stock() != definition.is_stock() && self.is_anything_lent() {
+                return Err(RejectReason::HasLoan);
+            }
         }
         let pair = [definition.base, definition.quote];
         let new_assets = pair.iter().filter(|name| !self.assets.contains(name)).count();

@@ -1,13 +1,13 @@
 //! Turns a log of stocks into one with short sales: accounts that own few shares, fees, recalls and margin calls.
 
 use super::*;
-use protocol::instrument::AssetName;
+use protocol::instrument::{AssetName, flag};
 use protocol::short_sales::*;
 
 const MAY_SELL_SHORT: u8 = account_permission::ALL | account_permission::SHORT_SALES;
 
-/// These instruments stay pairs.
-const PAIRS: [u32; 2] = [5, 6];
+/// These instruments keep the names of their assets. A flag usually makes the first a stock.
+const PAIRS: [u32; 3] = [3, 5, 6];
 
 impl RandomLog {
     /// A log of stocks in which every other account may sell short, beginning with the second.
@@ -111,6 +111,11 @@ impl RandomLog {
             Command::DefineInstrument(define) => {
                 rename(&mut define.definition.base);
                 rename(&mut define.definition.quote);
+                if define.definition.symbol == symbol(PAIRS[0])
+                    && define.definition.flags < flag::STOCK
+                {
+                    define.definition.flags |= flag::STOCK;
+                }
             }
             Command::Transfer(transfer) => rename(&mut transfer.asset),
             Command::SetLoan(set) => rename(&mut set.asset),
