@@ -16,6 +16,7 @@ pub(crate) fn instrument_fields(it: &InstrumentDefinition) -> Vec<(String, Strin
     for capability in CAPABILITIES {
         put(&snake_case(capability.json), (it.flags & capability.bit != 0).to_string());
     }
+    put("stock", it.is_stock().to_string());
     put("permissions", permission_names(it.permissions).join(" "));
     put("default_self_trade_prevention_mode", it.default_stp_mode.to_string());
     let modes = StpMode::names(it.allowed_stp_modes).join(" ");

@@ -50,7 +50,7 @@ pub(crate) fn read_lending(
     let Some(first) = fee.as_ref().or(limit.as_ref()) else { return Ok(None) };
     if !definition.is_stock() {
         let what = format!("`{}`: {} is no stock", first.path, definition.symbol);
-        let allowed = "this key only for a stock, whose `symbol` is its `base`, as with `symbols`";
+        let allowed = "this key only for a stock: one of `symbols`, or one with `stock = true`";
         return Err(first.error(what, allowed));
     }
     let mut terms = LendingTerms::default();

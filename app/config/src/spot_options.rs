@@ -4,6 +4,7 @@ use gateway_core::exchange_info::quoted;
 use gateway_core::exchange_info::shape::{
     CAPABILITIES, Kind, PERMISSIONS, PRECISION_MAX, PRECISIONS, Word, permission_bit, snake_case,
 };
+use protocol::instrument::flag;
 use protocol::{InstrumentDefinition, OrderKind, Price, StpMode};
 
 use super::reader::{Result, Section};
@@ -33,6 +34,11 @@ pub(super) fn instrument_options(
             true => definition.flags |= capability.bit,
             false => definition.flags &= !capability.bit,
         }
+    }
+    if let Some(item) = section.take("stock")
+        && item.noted(|item| item.flag())?
+    {
+        definition.flags |= flag::STOCK;
     }
     let names: Vec<(&str, u32)> =
         PERMISSIONS.iter().filter_map(|name| Some((*name, permission_bit(name)?))).collect();

@@ -98,26 +98,21 @@ pub fn define(
     Ok(all)
 }
 
-/// Names recorded stocks by their shares, as in ACME for ACMEUSD, because only such a symbol can be sold short. Without
-/// `are_stocks`, only those that the configuration defines in that way. A name that it defines itself stays.
-pub fn name_as_stocks(
-    recorded: &mut [Instrument],
-    are_stocks: bool,
-    configured: &Venue,
-) -> Result<()> {
-    let bases = Vec::from_iter(recorded.iter().map(|instrument| instrument.definition.base));
-    let is_configured = |symbol: Symbol| {
-        configured.instruments.iter().any(|instrument| instrument.definition.symbol == symbol)
-    };
+/// Lets recorded stocks be sold short. They keep their names, such as ACMEUSD, unless the configuration has a stock with
+/// the same shares: only one instrument can lend those.
+pub fn mark_stocks(recorded: &mut [Instrument], are_stocks: bool, configured: &Venue) {
     for instrument in recorded.iter_mut().filter(|instrument| instrument.contract.is_none()) {
         let definition = &mut instrument.definition;
-        let name = Symbol::new(definition.base.as_str())?;
-        let is_unique = bases.iter().filter(|base| **base == definition.base).count() == 1;
-        if is_unique && !is_configured(definition.symbol) && (are_stocks || is_configured(name)) {
-            definition.symbol = name;
+        let mut stocks = configured.stocks().map(|stock| &stock.definition);
+        let same =
+            stocks.find(|stock| stock.base == definition.base && stock.quote == definition.quote);
+        if let Some(stock) = same {
+            definition.symbol = stock.symbol;
+        }
+        if are_stocks {
+            definition.flags |= protocol::instrument::flag::STOCK;
         }
     }
-    Ok(())
 }
 
 /// Whether a flag such as `--mirror bitget:BTCUSDT=BTCUSDT` asks for the name without a suffix.

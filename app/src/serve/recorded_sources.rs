@@ -139,7 +139,7 @@ fn open_files(
         let mut defined = instruments::define(listings, &[], markets.futures)?;
         if args.account.short_sales || config.venue.has_short_seller() {
             let are_stocks = are_stocks || markets.hours.is_some();
-            instruments::name_as_stocks(&mut defined, are_stocks, &config.venue)?;
+            instruments::mark_stocks(&mut defined, are_stocks, &config.venue);
         }
         anyhow::Ok(defined)
     };

@@ -183,6 +183,7 @@ pub(super) fn add_instruments(
         if is_recorded && !reference_price.is_zero() {
             configured.definition.reference_price = reference_price;
         }
+        configured.definition.flags |= wanted.definition.flags & protocol::instrument::flag::STOCK;
         // A configured definition keeps its tick.
         listing.ticks.clear();
         configured.history_seed = None;

@@ -179,7 +179,7 @@ impl<'a> Startup<'a> {
             ensure!(has_stock, stocks::NO_STOCK);
         } else if has_short_seller && !has_stock {
             warn!(
-                "`short_sales` has no effect: the configuration has no stock, whose `symbol` is its `base`"
+                "`short_sales` has no effect: the configuration has no stock; mark one with `stock = true`"
             );
         }
         Ok(())

@@ -19,7 +19,7 @@ pub(super) const DEMO_FOLDER: &str = "./outcry-stocks";
 /// On simulated time every stock is played in each second, so by default there are fewer.
 const PLAYED_STOCKS: usize = 10;
 pub(super) const NO_STOCK: &str = "--short-sales is about stocks, and this exchange has none: add --stocks, or \
-    configure an instrument whose `symbol` is its `base`";
+    configure an instrument with `stock = true`";
 
 /// Without `--demo`, turns the flag into `--config stocks.toml`. It writes that file unless it exists, so that the
 /// user's changes stay.

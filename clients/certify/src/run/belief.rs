@@ -127,8 +127,10 @@ fn wrong_position(
                 r#"--ask must print positions as {"BTCUSDT":"-0.5"}"#.to_owned(),
             ));
         };
-        // A stock's symbol is the name of its shares.
-        let real = if has_stocks {
+        // Unless it is recorded, a stock has the name of its shares, and their balance includes deposits.
+        let is_asset =
+            balances.as_array().into_iter().flatten().any(|row| row["asset"] == **symbol);
+        let real = if has_stocks && is_asset {
             net_balance(balances, symbol)
         } else {
             let own = open.iter().filter(|position| position.key.symbol == *symbol);

@@ -101,7 +101,7 @@ fn loans(views: &Views) -> Vec<SetLoan> {
 fn recalls(views: &Views, account: &Account) -> Vec<RecallShares> {
     let short_sales = &views.accounts.short_sales;
     let recall = |(asset, borrowed): (_, Amount)| {
-        let stock = views.market.any_by_symbol(views.market.asset(asset)?.as_str())?;
+        let stock = views.market.instruments().find(|own| own.base == asset && own.is_stock())?;
         let buy_in = short_sales.buy_in(account.id, stock.id)?;
         let quantity = Quantity((borrowed - buy_in.short_max).0.try_into().ok()?);
         let symbol = stock.definition.symbol;
