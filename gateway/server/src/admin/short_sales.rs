@@ -157,7 +157,7 @@ fn find_stock<'c>(views: &'c Views, symbol: &str) -> Result<&'c Instrument, ApiE
     let instrument = find_instrument(views, symbol)?;
     if !instrument.is_stock() || instrument.contract.is_some() {
         let text =
-            format!("{symbol} is no stock: only a symbol that is its own base asset is lent");
+            format!("{symbol} is no stock: if it is one, set stock = true in its [[instrument]]");
         return Err(rejection(400, text));
     }
     Ok(instrument)
