@@ -80,7 +80,7 @@ export declare class Account {
      */
     _direct(method: string, path: string, parameters?: {}): Promise<any>;
     /**
-     * Also takes the spelling of ccxt: LTC/USDT, or LTC/USDT:USDT for the contract.
+     * Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME.
      * @param {string} symbol
      */
     _storedName(symbol: string): Promise<string>;

@@ -117,11 +117,14 @@ export class Account {
   }
 
   /**
-   * Also takes the spelling of ccxt: LTC/USDT, or LTC/USDT:USDT for the contract.
+   * Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME.
    * @param {string} symbol
    */
   async _storedName(symbol) {
-    return symbol.includes(':') ? this._contract(symbol) : apiSymbol(symbol);
+    if (symbol.includes(':')) return this._contract(symbol);
+    const [base = '', quote] = symbol.split('/');
+    const isBaseListed = quote && (await this.server._instruments()).some((known) => known.symbol === base);
+    return isBaseListed && (await this.server._stocks()).get(base) === quote ? base : apiSymbol(symbol);
   }
 
   /**

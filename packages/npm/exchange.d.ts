@@ -156,6 +156,14 @@ export declare class Exchange extends Trader {
      */
     setFilters(symbol: string, filters: import('./venue.js').Filters): Promise<void>;
     /**
+     * Changes how far from its average a price may trade before an auction begins. '0.1' is 10 %, and 0 is any.
+     * @param {string} symbol
+     * @param {Amount} band
+     */
+    setVolatilityBand(symbol: string, band: Amount): Promise<void>;
+    /** Ends the trading day of all stocks, and opens the next one. A halted or delisted stock stays so. */
+    endDay(): Promise<void>;
+    /**
      * Changes this account's commission rates. '0.001' is 0.1 %.
      * @param {{ maker: Amount, taker: Amount }} options
      */

@@ -10,7 +10,7 @@ import { Fault, ruleOf } from './faults.js';
 import { Market } from './market.js';
 import * as report from './report.js';
 import { Trader } from './trader.js';
-import { FILTER_TYPES, checkNames } from './venue.js';
+import { FILTER_TYPES, VOLATILITY_AUCTION_SECONDS, checkNames } from './venue.js';
 
 /** @typedef {import('./account.js').Account} Account */
 /** @typedef {import('./account.js').Order} Order */
@@ -197,7 +197,23 @@ export class Exchange extends Trader {
    */
   async setPrice(symbol, price, options = {}) {
     checkNames('setPrice()', options, ['steps', 'liquidity']);
-    await (await this.#movable(symbol)).move(price, options);
+    const market = await this.#movable(symbol);
+    await this.#undoingAuction(market, () => market.move(price, options));
+  }
+
+  /**
+   * Lets `close` end the auction that has stopped the counterparty's orders.
+   * @param {Market} market
+   * @param {() => Promise<void>} trade
+   */
+  async #undoingAuction(market, trade) {
+    try {
+      await trade();
+    } catch (error) {
+      const isInterrupted = error instanceof Refused && (await market.isInterrupted());
+      if (isInterrupted) this.#undo.set(`${market.path}/status`, { status: 'TRADING' });
+      throw error;
+    }
   }
 
   /**
@@ -234,10 +250,10 @@ export class Exchange extends Trader {
     const market = await this.#market(symbol);
     this.#checkNotRecorded(market.symbol);
     const path = `${market.path}/${market.contract ? 'prices' : 'rules'}`;
-    if (this.#pricesBefore.has(path) || this.#undo.has(path)) return market;
+    if (this.#pricesBefore.has(path)) return market;
     const before = await this._admin('GET', path);
     if (market.contract) this.#pricesBefore.set(path, before);
-    else this.#undo.set(path, { referencePrice: before.referencePrice });
+    else this.#undo.set(path, { referencePrice: before.referencePrice, ...this.#undo.get(path) });
     return market;
   }
 
@@ -264,7 +280,9 @@ export class Exchange extends Trader {
     this.#checkNotRecorded(name);
     // This fails for an order of another account.
     const query = () => this._direct('GET', 'order', { symbol: name, orderId });
-    await (await this.#market(name)).fill((await query()).orderId, quantity);
+    const market = await this.#market(name);
+    const state = await query();
+    await this.#undoingAuction(market, () => market.fill(state.orderId, quantity));
     return query();
   }
 
@@ -322,6 +340,31 @@ export class Exchange extends Trader {
     const market = await this.#market(symbol);
     if (market.contract) return this._admin('GET', market.path);
     return Object.fromEntries(Object.entries(FILTER_TYPES).map(([it, type]) => [it, short(market.filter(type, it))]));
+  }
+
+  /**
+   * Changes how far from its average a price may trade before an auction begins. '0.1' is 10 %, and 0 is any.
+   * @param {string} symbol
+   * @param {Amount} band
+   */
+  async setVolatilityBand(symbol, band) {
+    const path = `${await this.#instrument(symbol)}/rules`;
+    const before = await this._admin('GET', path);
+    const volatilityAuctionSeconds = before.volatilityAuctionSeconds || VOLATILITY_AUCTION_SECONDS;
+    await this.#change(path, { volatilityBand: text(band), volatilityAuctionSeconds }, before);
+  }
+
+  /** Ends the trading day of all stocks, and opens the next one. A halted or delisted stock stays so. */
+  async endDay() {
+    if (this._recorded.length > 0) {
+      throw new Error('the recording ends its trading days itself: move `exchange.clock` instead');
+    }
+    const stocks = (await this.server._instruments()).filter((known) => known.tradingDay);
+    if (stocks.length === 0) {
+      throw new Error('no symbol has trading days: pass stocks: true to `Server.start` or `testWith`');
+    }
+    await this._admin('POST', 'end-of-day', {});
+    for (const { symbol } of stocks) await this.#put(`${await this.#instrument(symbol)}/phase`, { phase: 'TRADING' });
   }
 
   /**

@@ -49,6 +49,8 @@ export declare class Market {
         liquidity?: Amount;
         markOnly?: boolean;
     }): Promise<void>;
+    /** Whether a trade outside the volatility band has begun an auction. */
+    isInterrupted(): Promise<boolean>;
     /**
      * @param {number | bigint} orderId
      * @param {Amount} [quantity]

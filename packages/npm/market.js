@@ -86,7 +86,29 @@ export class Market {
     if (this.contract && !options.markOnly) {
       body.partner = (await this.#funded(await this.#others.server._secondCounterparty())).name;
     }
+    await this.#checkDailyLimit(units(price));
     await this.#trade(`${this.path}/move`, body);
+  }
+
+  /** @param {bigint} price */
+  async #checkDailyLimit(price) {
+    const { tradingDay } = await this.#auction();
+    const lower = units(tradingDay?.lowerLimit ?? 0);
+    const upper = units(tradingDay?.upperLimit ?? 0);
+    if (upper === 0n || (lower <= price && price <= upper)) return;
+    const advice = 'move the price within it, and call endDay(), after which the limit is measured from that price';
+    const range = `${short(lower)} to ${short(upper)}`;
+    throw new Refused(409, -1000, `the daily limit of ${this.symbol} allows ${range}: ${advice}`);
+  }
+
+  /** The current status and trading day of a spot symbol. */
+  async #auction() {
+    return this.contract ? {} : this.#others._public('auction', { symbol: this.symbol });
+  }
+
+  /** Whether a trade outside the volatility band has begun an auction. */
+  async isInterrupted() {
+    return (await this.#auction()).status === 'VOLATILITY_AUCTION';
   }
 
   /**
@@ -107,8 +129,15 @@ export class Market {
       await this.#others._admin('POST', path, { account: (await this.#funded(this.#others)).name, ...body });
     } catch (error) {
       // Any other code is that of a rejected order.
-      const isArgument = error instanceof Refused && error.code === -1000 && error.status === 400;
-      throw isArgument ? new RangeError(error.message) : error;
+      if (!(error instanceof Refused) || error.code !== -1000) throw error;
+      if (error.status === 400) throw new RangeError(error.message);
+      if (error.status !== 409 || !(await this.isInterrupted())) throw error;
+      // The exchange's own advice is a command, and no command finds a test's exchange.
+      const message =
+        `the price of ${this.symbol} has left the volatility band, so an auction has begun, which ` +
+        `resume('${this.symbol}') ends. To move the price without an auction, first call ` +
+        `setVolatilityBand('${this.symbol}', 0)`;
+      throw new Refused(error.status, error.code, message);
     }
   }
 

@@ -50,3 +50,9 @@ export type RecordingOptions = {
 export declare const FLAGS: (keyof RecordingOptions)[];
 /** @param {RecordingOptions} options */
 export declare function recordingArguments(options: RecordingOptions): string[];
+/**
+ * The option `symbol` for a market of stocks. Generated prices play the test's `own` stocks too.
+ * @param {RecordingOptions} options
+ * @param {import('./venue.js').Symbols} own
+ */
+export declare function playedStocks({ market, symbol }: RecordingOptions, own: import('./venue.js').Symbols): string | string[] | undefined;

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { text } from './amounts.js';
 import { durationMs, timeMs } from './clock.js';
+import { stockName } from './venue.js';
 
 /** @typedef {import('./amounts.js').Amount} Amount */
 
@@ -67,6 +68,24 @@ export function recordingArguments(options) {
   });
   if (options.futures) flags.push('--futures');
   return ['--market', ...paths, '--own-clock', ...(given.includes('speed') ? [] : ['--lockstep']), ...flags];
+}
+
+/**
+ * The option `symbol` for a market of stocks. Generated prices play the test's `own` stocks too.
+ * @param {RecordingOptions} options
+ * @param {import('./venue.js').Symbols} own
+ */
+export function playedStocks({ market, symbol }, own) {
+  const ownStocks = Object.keys(own).flatMap((name) => stockName(name) ?? []);
+  if (market !== 'generated') {
+    if (ownStocks.length === 0) return symbol;
+    throw new TypeError(
+      `a recording lists its own stocks: leave ${ownStocks[0]} out of \`symbols\`, and use setFilters() ` +
+        'or `config` to change one',
+    );
+  }
+  const named = [symbol ?? []].flat().map((name) => stockName(name) ?? name);
+  return [...named, ...ownStocks];
 }
 
 /**

@@ -3,6 +3,14 @@ import { Exchange } from './exchange.js';
 import { Extras } from './extras.js';
 import { Process } from './process.js';
 export type Funds = import('./account.js').Funds;
+export type Instrument = {
+    symbol: string;
+    tradingDay?: object;
+    contract?: {
+        apiSymbol: string;
+        wallet: string;
+    };
+};
 export type ExchangeOptions = {
     /**
      * run the demo's bots
@@ -21,7 +29,8 @@ export type ExchangeOptions = {
      */
     program?: string;
     /**
-     * as in `{ 'SOL/USDT': { price: 150 } }`
+     * as in `{ 'SOL/USDT': { price: 150 } }`, or with
+     * `stocks` as in `{ ACME: { price: 150 } }`
      */
     symbols?: import('./venue.js').Symbols;
     /**
@@ -143,6 +152,13 @@ export declare class Running {
         apiSymbol: string;
         wallet: string;
     }>>;
+    /**
+     * The instruments as they were at the first call, so their statuses and prices may be old.
+     * @returns {Promise<Instrument[]>}
+     */
+    _instruments(): Promise<Instrument[]>;
+    /** The currency of each stock. A stock is a spot symbol that has the name of its base asset. */
+    _stocks(): Promise<Map<string, string>>;
     _secondCounterparty(): Promise<Account>;
     _program(): string;
     /** @param {string} token of the process that replaces the previous one */

@@ -12,10 +12,11 @@ import { Extras } from './extras.js';
 import { binary } from './index.js';
 import { Lane } from './lane.js';
 import { Process, SETTINGS } from './process.js';
-import { FLAGS, recordingArguments } from './recording.js';
+import { FLAGS, playedStocks, recordingArguments } from './recording.js';
 import { checkNames, configuration } from './venue.js';
 
 /** @typedef {import('./account.js').Funds} Funds */
+/** @typedef {{ symbol: string, tradingDay?: object, contract?: { apiSymbol: string, wallet: string } }} Instrument */
 
 /**
  * @typedef {object} ExchangeOptions
@@ -23,7 +24,8 @@ import { checkNames, configuration } from './venue.js';
  * @property {boolean} [stocks] list stocks in place of crypto pairs
  * @property {string[]} [settings] values for `outcry serve --set`
  * @property {string} [program] the path of the binary
- * @property {import('./venue.js').Symbols} [symbols] as in `{ 'SOL/USDT': { price: 150 } }`
+ * @property {import('./venue.js').Symbols} [symbols] as in `{ 'SOL/USDT': { price: 150 } }`, or with
+ *   `stocks` as in `{ ACME: { price: 150 } }`
  * @property {import('./venue.js').Fees} [fees] as in `{ maker: 0, taker: '0.002' }`
  * @property {boolean | import('./venue.js').RateLimits} [rateLimits] true for Binance's, or own limits
  * @property {string} [config] the path of a configuration file
@@ -50,8 +52,10 @@ export class Running {
   #others;
   /** @type {Promise<Account> | undefined} */
   #partner;
-  /** @type {Map<string, { apiSymbol: string, wallet: string }> | undefined} */
-  #contracts;
+  /** @type {Instrument[] | undefined} */
+  #instruments;
+  /** @type {Map<string, string> | undefined} */
+  #stocks;
   /** @type {Set<Exchange>} */
   _exchanges = new Set();
   _marketNumber = 0;
@@ -209,10 +213,26 @@ export class Running {
 
   /** The futures contracts, by their stored names. */
   async _contracts() {
-    if (this.#contracts) return this.#contracts;
-    /** @type {{ symbol: string, contract?: { apiSymbol: string, wallet: string } }[]} */
-    const instruments = await this._admin('GET', 'instruments');
-    return (this.#contracts = new Map(instruments.flatMap((it) => (it.contract ? [[it.symbol, it.contract]] : []))));
+    const instruments = await this._instruments();
+    return new Map(instruments.flatMap(({ symbol, contract }) => (contract ? [[symbol, contract]] : [])));
+  }
+
+  /**
+   * The instruments as they were at the first call, so their statuses and prices may be old.
+   * @returns {Promise<Instrument[]>}
+   */
+  async _instruments() {
+    return (this.#instruments ??= await this._admin('GET', 'instruments'));
+  }
+
+  /** The currency of each stock. A stock is a spot symbol that has the name of its base asset. */
+  async _stocks() {
+    if (this.#stocks) return this.#stocks;
+    // Request weight is counted per connection, and no test should have to share it.
+    /** @type {{ symbols: { symbol: string, baseAsset: string, quoteAsset: string }[] }} */
+    const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', { connection: 'close' });
+    const stocks = symbols.filter((known) => known.symbol === known.baseAsset);
+    return (this.#stocks = new Map(stocks.map((stock) => [stock.symbol, stock.quoteAsset])));
   }
 
   _secondCounterparty() {
@@ -250,7 +270,7 @@ export class Running {
   /** @param {string} token of the process that replaces the previous one */
   _openMarket(token) {
     this._marketNumber += 1;
-    this.#contracts = this.#partner = undefined;
+    this.#instruments = this.#stocks = this.#partner = undefined;
     this.#token = token;
     this.#lastNumber = 0;
     this.#taken = this.#others = undefined;
@@ -303,7 +323,8 @@ export class Server extends Running {
   static async start(options = {}) {
     checkNames('Server.start()', options, [...OPTIONS, 'stocks', 'tls', 'itch', 'market', 'futures', ...FLAGS]);
     const { bots, settings = [], program = binary(), symbols = {}, fees = {}, rateLimits, config } = options;
-    const toml = configuration(symbols, fees, typeof rateLimits === 'object' ? rateLimits : {});
+    const market = { hasStocks: options.stocks, hasBots: bots, isGenerated: options.market === 'generated' };
+    const toml = configuration(symbols, fees, typeof rateLimits === 'object' ? rateLimits : {}, market);
     if (config !== undefined && toml) {
       throw new TypeError('`config` replaces `symbols`, `fees` and own rate limits: move them into that file');
     }
@@ -311,7 +332,8 @@ export class Server extends Running {
     const args = [...SETTINGS, ...enforced, ...settings].flatMap((it) => ['--set', it]);
     args.push(...(bots ? [] : ['--no-bots']), ...(config === undefined ? [] : ['--config', resolve(config)]));
     if (options.stocks) args.push('--stocks');
-    const process = new Process(program, [...args, ...recordingArguments(options)], toml, new Extras(options));
+    const symbol = options.stocks && options.market !== undefined ? playedStocks(options, symbols) : options.symbol;
+    const process = new Process(program, [...args, ...recordingArguments({ ...options, symbol })], toml, new Extras(options));
     try {
       const { http, token } = await process.start(0);
       const server = new Server(http, token, process);

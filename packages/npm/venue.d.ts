@@ -11,7 +11,7 @@ export type Fees = {
 export type RateLimits = Partial<Record<keyof typeof RATE_LIMITS, number>>;
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {Partial<Record<keyof typeof FILTER_TYPES, Amount>>} Filters */
-/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair: `SOL/USDT` */
+/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair or stock */
 /** @typedef {{ maker?: Amount, taker?: Amount }} Fees */
 /** @typedef {Partial<Record<keyof typeof RATE_LIMITS, number>>} RateLimits */
 /** The filters that a test can set, with their place in `exchangeInfo`. */
@@ -46,6 +46,7 @@ declare const RATE_LIMITS: {
         count: number;
     };
 };
+export declare const VOLATILITY_AUCTION_SECONDS = 30;
 /**
  * @param {string} what
  * @param {object} given
@@ -58,10 +59,20 @@ export declare function checkNames(what: string, given: object, known: string[])
  */
 export declare function apiSymbol(symbol: string): string;
 /**
- * TOML; empty if nothing is given.
+ * ACME for ACME and for ccxt's ACME/USD; undefined for another pair or a contract.
+ * @param {string} symbol
+ */
+export declare function stockName(symbol: string): string | undefined;
+/**
+ * TOML; empty if nothing is given. `isGenerated`: the exchange plays generated prices on a clock of its own.
  * @param {Symbols} symbols
  * @param {Fees} fees
  * @param {RateLimits} rateLimits
+ * @param {{ hasStocks?: boolean, hasBots?: boolean, isGenerated?: boolean }} [market]
  */
-export declare function configuration(symbols: Symbols, fees: Fees, rateLimits: RateLimits): string;
+export declare function configuration(symbols: Symbols, fees: Fees, rateLimits: RateLimits, market?: {
+    hasStocks?: boolean;
+    hasBots?: boolean;
+    isGenerated?: boolean;
+}): string;
 export {};

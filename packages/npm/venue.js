@@ -4,7 +4,7 @@ import { positive, short, text } from './amounts.js';
 
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {Partial<Record<keyof typeof FILTER_TYPES, Amount>>} Filters */
-/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair: `SOL/USDT` */
+/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair or stock */
 /** @typedef {{ maker?: Amount, taker?: Amount }} Fees */
 /** @typedef {Partial<Record<keyof typeof RATE_LIMITS, number>>} RateLimits */
 
@@ -24,6 +24,23 @@ const RATE_LIMITS = {
   ordersPer10Seconds: { kind: 'ORDERS', interval: 'SECOND', count: 10 },
   ordersPerDay: { kind: 'ORDERS', interval: 'DAY', count: 1 },
   requestsPer5Minutes: { kind: 'RAW_REQUESTS', interval: 'MINUTE', count: 5 },
+};
+
+export const VOLATILITY_AUCTION_SECONDS = 30;
+const STOCK_CURRENCY = 'USD';
+const STOCK_NAME = /^[A-Z0-9.-]{1,14}$/;
+// The calendars of the demo's stocks: only a clock that can skip a night keeps the hours of New York.
+const AROUND_THE_CLOCK = {
+  '23:59:57': 'CLOSING_AUCTION',
+  '23:59:59': 'CLOSED',
+  '00:00:00': 'OPENING_AUCTION',
+  '00:00:02': 'TRADING',
+};
+const NEW_YORK_HOURS = {
+  '09:00': 'OPENING_AUCTION',
+  '09:30': 'TRADING',
+  '16:00': 'CLOSING_AUCTION',
+  '16:10': 'CLOSED',
 };
 
 /**
@@ -46,13 +63,26 @@ export function apiSymbol(symbol) {
 }
 
 /**
- * TOML; empty if nothing is given.
+ * ACME for ACME and for ccxt's ACME/USD; undefined for another pair or a contract.
+ * @param {string} symbol
+ */
+export function stockName(symbol) {
+  const [name, ...currency] = symbol.split('/');
+  return currency.length === 0 || currency.join('/') === STOCK_CURRENCY ? name : undefined;
+}
+
+/**
+ * TOML; empty if nothing is given. `isGenerated`: the exchange plays generated prices on a clock of its own.
  * @param {Symbols} symbols
  * @param {Fees} fees
  * @param {RateLimits} rateLimits
+ * @param {{ hasStocks?: boolean, hasBots?: boolean, isGenerated?: boolean }} [market]
  */
-export function configuration(symbols, fees, rateLimits) {
-  const tables = Object.entries(symbols).map(([pair, options]) => instrument(pair, options));
+export function configuration(symbols, fees, rateLimits, market = {}) {
+  const tables = Object.entries(symbols).map(([symbol, options]) => {
+    const name = market.hasStocks ? stockName(symbol) : undefined;
+    return name === undefined ? instrument(symbol, options) : stock(name, options, market);
+  });
   checkNames('fees', fees, ['maker', 'taker']);
   if (Object.keys(fees).length > 0) {
     tables.push(table('[fees]', { maker: text(fees.maker ?? '0.001'), taker: text(fees.taker ?? '0.001') }));
@@ -62,6 +92,54 @@ export function configuration(symbols, fees, rateLimits) {
     tables.push(table('[[rate_limit]]', { ...RATE_LIMITS[/** @type {keyof RateLimits} */ (name)], limit }));
   }
   return tables.join('\n');
+}
+
+/**
+ * A stock with the rules of the demo's stocks.
+ * @param {string} name
+ * @param {Symbols[string]} options
+ * @param {{ hasBots?: boolean, isGenerated?: boolean }} market
+ */
+function stock(name, options, { hasBots = false, isGenerated = false }) {
+  if (!STOCK_NAME.test(name) || options.price === undefined) {
+    throw new TypeError(
+      `stock '${name}' needs a name of up to 14 capital letters, digits, \`.\` and \`-\`, and a price, ` +
+        'as in { ACME: { price: 150 } }',
+    );
+  }
+  checkNames(`stock ${name}`, options, ['price', ...Object.keys(FILTER_TYPES)]);
+  const tick = text(options.tickSize ?? '0.01');
+  const step = text(options.stepSize ?? 1);
+  return table('[[instrument]]', {
+    symbol: name,
+    base: name,
+    quote: STOCK_CURRENCY,
+    reference_price: short(positive(`the price of ${name}`, options.price)),
+    history_seed: 7,
+    price_filter: {
+      min_price: text(options.minPrice ?? tick),
+      max_price: text(options.maxPrice ?? 100_000),
+      tick_size: tick,
+    },
+    lot_size: {
+      min_qty: text(options.minQty ?? step),
+      max_qty: text(options.maxQty ?? 1_000_000),
+      step_size: step,
+    },
+    trading: { volatility_band: '0.1', volatility_minutes: 5, volatility_auction_s: VOLATILITY_AUCTION_SECONDS },
+    calendar: calendar(isGenerated),
+    ...(options.minNotional !== undefined && { notional: notionalFilter(text(options.minNotional), 0) }),
+    ...(hasBots && !isGenerated && { generated: true }),
+  });
+}
+
+/** @param {boolean} isGenerated */
+function calendar(isGenerated) {
+  const days = isGenerated ? 'mon-fri' : 'mon-sun';
+  const hours = isGenerated ? NEW_YORK_HOURS : AROUND_THE_CLOCK;
+  const entries = Object.entries(hours).map(([time, status]) => ({ days, time, status }));
+  const place = isGenerated && { time_zone: 'America/New_York', holiday_rules: 'NYSE' };
+  return { ...place, trading_days: true, daily_price_limit: '0.3', entries };
 }
 
 /**
@@ -75,7 +153,10 @@ function instrument(pair, options) {
     throw new TypeError(`symbol '${pair}' is no perpetual contract in its quote asset, such as SOL/USDT:USDT`);
   }
   if (!base || !quote || options.price === undefined) {
-    throw new TypeError(`symbol '${pair}' needs both assets and a price, as in { 'SOL/USDT': { price: 150 } }`);
+    throw new TypeError(
+      `symbol '${pair}' needs both assets and a price, as in { 'SOL/USDT': { price: 150 } }; ` +
+        'for a stock, also pass stocks: true',
+    );
   }
   checkNames(`symbol ${pair}`, options, ['price', ...Object.keys(FILTER_TYPES), ...(margin ? ['pricePrecision'] : [])]);
   const price = positive(`the price of ${pair}`, options.price);
@@ -109,14 +190,22 @@ function instrument(pair, options) {
     ...fields,
     history_seed: 7,
     default_self_trade_prevention_mode: 'EXPIRE_MAKER',
-    notional: {
-      min_notional: smallest,
-      apply_min_to_market: true,
-      max_notional: 9_000_000,
-      apply_max_to_market: false,
-      avg_price_mins: 5,
-    },
+    notional: notionalFilter(smallest, 9_000_000),
   });
+}
+
+/**
+ * @param {string} smallest
+ * @param {number} largest 0 is no limit
+ */
+function notionalFilter(smallest, largest) {
+  return {
+    min_notional: smallest,
+    apply_min_to_market: true,
+    max_notional: largest,
+    apply_max_to_market: false,
+    avg_price_mins: 5,
+  };
 }
 
 /** @param {number} exponent */
@@ -133,12 +222,20 @@ function table(header, fields) {
 }
 
 /**
- * Strings, integers and booleans have the same form in TOML and JSON.
  * @param {object} fields
  * @returns {string[]}
  */
 function pairs(fields) {
-  return Object.entries(fields).map(([name, value]) =>
-    typeof value === 'object' ? `${name} = { ${pairs(value).join(', ')} }` : `${name} = ${JSON.stringify(value)}`,
-  );
+  return Object.entries(fields).map(([name, value]) => `${name} = ${valueText(value)}`);
+}
+
+/**
+ * @param {any} value
+ * @returns {string}
+ */
+function valueText(value) {
+  if (Array.isArray(value)) return `[${value.map(valueText).join(', ')}]`;
+  if (typeof value === 'object') return `{ ${pairs(value).join(', ')} }`;
+  // Strings, integers and booleans have the same form in TOML and JSON.
+  return JSON.stringify(value);
 }

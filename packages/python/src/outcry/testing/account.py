@@ -76,8 +76,12 @@ class Account:
         return f"/fapi/v1/{_FUTURES_PATHS.get(path, path)}", {**parameters, "symbol": contract["apiSymbol"]}
 
     def _stored_name(self, symbol: str) -> str:
-        """Also takes the spelling of ccxt: LTC/USDT, or LTC/USDT:USDT for the contract."""
-        return self._contract(symbol) if ":" in symbol else api_symbol(symbol)
+        """Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME."""
+        if ":" in symbol:
+            return self._contract(symbol)
+        base, _, quote = symbol.partition("/")
+        is_base_listed = bool(quote) and any(known["symbol"] == base for known in self.server._instruments())
+        return base if is_base_listed and self.server._stocks().get(base) == quote else api_symbol(symbol)
 
     def _contract(self, symbol: str) -> str:
         """The stored name of a contract, given that, its symbol on `/fapi`, or the spelling of ccxt."""

@@ -7,7 +7,7 @@ import inspect
 import os
 import subprocess
 import sys
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -21,7 +21,7 @@ from outcry.testing.faults import Fault, Hit, rule_of
 from outcry.testing.lane import Lane
 from outcry.testing.market import Market
 from outcry.testing.trader import Trader
-from outcry.testing.venue import FILTER_FIELDS, check_names
+from outcry.testing.venue import FILTER_FIELDS, VOLATILITY_AUCTION_SECONDS, check_names
 
 if TYPE_CHECKING:
     from outcry.testing.server import Running
@@ -148,7 +148,19 @@ class Exchange(Trader):
         the step ends at. A bid and an ask remain one tick from the price, each for the quantity `liquidity`: by
         default the largest that the symbol allows, and none for 0. On a contract, the mark moves too.
         """
-        self._movable(symbol).move(price, liquidity, steps=steps)
+        market = self._movable(symbol)
+        with self._undoing_auction(market):
+            market.move(price, liquidity, steps=steps)
+
+    @contextlib.contextmanager
+    def _undoing_auction(self, market: Market) -> Iterator[None]:
+        """Lets `close` end the auction that has stopped the counterparty's orders."""
+        try:
+            yield
+        except RuntimeError:
+            if market.is_interrupted():
+                self._undo[f"{market.path}/status"] = {"status": "TRADING"}
+            raise
 
     def mark(self, symbol: str, price: Number | None = None, *, liquidity: Number | None = None) -> Decimal:
         """Returns the mark price of a contract, after setting it and the index if `price` is given.
@@ -172,7 +184,7 @@ class Exchange(Trader):
         path = f"{market.path}/{'prices' if market.contract else 'rules'}"
         before = self._admin("GET", path)
         if not market.contract:
-            self._undo.setdefault(path, {"referencePrice": before["referencePrice"]})
+            self._undo.setdefault(path, {}).setdefault("referencePrice", before["referencePrice"])
         elif market.symbol not in self._moved_contracts:
             self._moved_contracts.add(market.symbol)
             if not before["pinned"]:
@@ -193,7 +205,9 @@ class Exchange(Trader):
         self._check_not_recorded(symbol)
         # This fails for an order of another account.
         state: dict[str, Any] = self._direct("GET", "order", symbol=symbol, orderId=fields["orderId"])
-        self._market(symbol).fill(state["orderId"], quantity)
+        market = self._market(symbol)
+        with self._undoing_auction(market):
+            market.fill(state["orderId"], quantity)
         return dict(self._direct("GET", "order", symbol=symbol, orderId=state["orderId"]))
 
     def _check_not_recorded(self, symbol: str) -> None:
@@ -227,6 +241,24 @@ class Exchange(Trader):
     def _spot_filters(self, symbol: str) -> dict[str, str]:
         market = Market(self.others, symbol)
         return {field: text(market.filter(kind, field)) for kind, field in FILTER_FIELDS.values()}
+
+    def set_volatility_band(self, symbol: str, band: Number) -> None:
+        """Changes how far from its average a price may trade before an auction begins. "0.1" is 10 %, and 0 is any."""
+        path = f"{self._instrument(symbol)}/rules"
+        before = self._admin("GET", path)
+        seconds = before["volatilityAuctionSeconds"] or VOLATILITY_AUCTION_SECONDS
+        self._change(path, {"volatilityBand": text(band), "volatilityAuctionSeconds": seconds}, before)
+
+    def end_day(self) -> None:
+        """Ends the trading day of all stocks, and opens the next one. A halted or delisted stock stays so."""
+        if self._recorded_symbols():
+            raise RuntimeError("the recording ends its trading days itself: move `exchange.clock` instead")
+        stocks = [known["symbol"] for known in self.server._instruments() if known.get("tradingDay")]
+        if not stocks:
+            raise RuntimeError("no symbol has trading days: pass stocks=True to `Server` or to the marker `outcry`")
+        self._admin("POST", "end-of-day", {})
+        for stock in stocks:
+            self._put(f"instruments/{escaped(stock)}/phase", {"phase": "TRADING"})
 
     def set_fees(self, maker: Number, taker: Number) -> None:
         """Changes this account's commission rates. "0.001" is 0.1 %."""

@@ -54,7 +54,26 @@ class Market:
             body["liquidity"] = text(liquidity)
         if self.contract and not mark_only:
             body["partner"] = self._funded(self._others.server._second_counterparty()).name
+        self._check_daily_limit(Decimal(text(price)))
         self._trade(f"{self.path}/move", body)
+
+    def _check_daily_limit(self, price: Decimal) -> None:
+        day = self._auction().get("tradingDay") or {}
+        lower = Decimal(day.get("lowerLimit") or 0)
+        upper = Decimal(day.get("upperLimit") or 0)
+        if upper and not lower <= price <= upper:
+            raise RuntimeError(
+                f"the daily limit of {self.symbol} allows {lower.normalize():f} to {upper.normalize():f}: move the "
+                "price within it, and call end_day(), after which the limit is measured from that price"
+            )
+
+    def _auction(self) -> Mapping[str, Any]:
+        """The current status and trading day of a spot symbol."""
+        return {} if self.contract else self._others._public("auction", symbol=self.symbol)
+
+    def is_interrupted(self) -> bool:
+        """Whether a trade outside the volatility band has begun an auction."""
+        return self._auction().get("status") == "VOLATILITY_AUCTION"
 
     def fill(self, order_id: int, quantity: Number | None) -> None:
         part = {} if quantity is None else {"quantity": text(positive("the quantity", quantity))}
@@ -67,6 +86,13 @@ class Market:
             # Any other code is that of a rejected order.
             if refused.code != -1000 or refused.status not in (400, 409):
                 raise
+            # The exchange's own advice is a command, and no command finds a test's exchange.
+            if refused.status == 409 and self.is_interrupted():
+                raise RuntimeError(
+                    f"the price of {self.symbol} has left the volatility band, so an auction has begun, which "
+                    f'resume("{self.symbol}") ends. To move the price without an auction, first call '
+                    f'set_volatility_band("{self.symbol}", 0)'
+                ) from None
             raise (ValueError if refused.status == 400 else RuntimeError)(refused.message) from None
 
     def _funded(self, account: Account) -> Account:

@@ -9,6 +9,7 @@ from typing import Any, Union
 
 from outcry.testing.amounts import text
 from outcry.testing.clock import duration_ms, time_ms
+from outcry.testing.venue import Symbols, stock_name
 
 Paths = Union[str, "os.PathLike[str]", Sequence[Union[str, "os.PathLike[str]"]]]
 """A file or a folder, or several."""
@@ -31,6 +32,20 @@ def arguments(market: Paths | None, options: Mapping[str, Any]) -> list[str]:
         values = value if isinstance(value, (list, tuple)) else [value]
         words += [f"--{name}" if item is True else f"--{name}={_text(name, item)}" for item in values]
     return words
+
+
+def played_stocks(market: Paths, symbol: str | Sequence[str] | None, own: Symbols) -> str | Sequence[str] | None:
+    """The option `symbol` for a market of stocks. Generated prices play the test's `own` stocks too."""
+    own_stocks = [name for name in map(stock_name, own) if name is not None]
+    if market != "generated":
+        if own_stocks:
+            raise ValueError(
+                f"a recording lists its own stocks: leave {own_stocks[0]} out of `symbols`, and use set_filters() "
+                "or `config` to change one"
+            )
+        return symbol
+    named = [symbol] if isinstance(symbol, str) else symbol or []
+    return [*(stock_name(name) or name for name in named), *own_stocks] or None
 
 
 def _text(name: str, value: Any) -> str:

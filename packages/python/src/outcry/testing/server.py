@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
 import os
@@ -41,7 +42,8 @@ class Running:
         self._has_lanes = lanes
         self._exchanges: list[Exchange] = []
         self._market_number = 0
-        self._known_contracts: dict[str, dict[str, Any]] | None = None
+        self._known_instruments: list[dict[str, Any]] | None = None
+        self._known_stocks: dict[str, str] | None = None
         self._partner: Account | None = None
         self._funds: Mapping[str, Number] = FUNDS
         self._connect(http, token)
@@ -80,7 +82,7 @@ class Running:
 
     def _open_market(self) -> None:
         self._market_number += 1
-        self._known_contracts = self._partner = None
+        self._known_instruments = self._known_stocks = self._partner = None
         self._numbers = itertools.count(1)
         self._taken = {it["name"] for it in self._admin("GET", "accounts")}
         name = self._name("others") if "others" in self._taken else "others"
@@ -91,10 +93,23 @@ class Running:
 
     def _contracts(self) -> Mapping[str, Mapping[str, Any]]:
         """The futures contracts, by their stored names."""
-        if self._known_contracts is None:
-            instruments = self._admin("GET", "instruments")
-            self._known_contracts = {it["symbol"]: it["contract"] for it in instruments if "contract" in it}
-        return self._known_contracts
+        return {known["symbol"]: known["contract"] for known in self._instruments() if "contract" in known}
+
+    def _instruments(self) -> Sequence[Mapping[str, Any]]:
+        """The instruments as they were at the first call, so their statuses and prices may be old."""
+        if self._known_instruments is None:
+            self._known_instruments = self._admin("GET", "instruments")
+        return self._known_instruments
+
+    def _stocks(self) -> Mapping[str, str]:
+        """The currency of each stock. A stock is a spot symbol that has the name of its base asset."""
+        if self._known_stocks is None:
+            # Request weight is counted per connection, and no test should have to share it.
+            with contextlib.closing(Connection(self.http)) as connection:
+                symbols = connection.call("GET", "/api/v3/exchangeInfo", {})["symbols"]
+            stocks = [known for known in symbols if known["symbol"] == known["baseAsset"]]
+            self._known_stocks = {stock["symbol"]: stock["quoteAsset"] for stock in stocks}
+        return self._known_stocks
 
     def _second_counterparty(self) -> Account:
         self._partner = self._partner or Account(self, self._name("others"), {}, unlimited=True)
@@ -176,6 +191,7 @@ class Server(Running):
     `symbols`: as in `{"SOL/USDT": {"price": 150}}`. `fees`: as in `{"maker": 0, "taker": "0.002"}`.
     `rate_limits`: true for Binance's, or as in `{"weight_per_minute": 100}`. `funds`: the default balances of accounts.
     `tls`: also serve `https` and `wss`. `itch`: send the ITCH feed. `stocks`: list stocks in place of crypto pairs.
+    `symbols` then takes stocks too, as in `{"ACME": {"price": 150}}`.
 
     `market`: a recording to play, or `"generated"`. Its clock waits for `exchange.clock`, unless `speed` is given. The
     options after it are the flags of `outcry serve` with the same names.
@@ -215,7 +231,11 @@ class Server(Running):
         adjust: bool = False,
     ) -> None:
         limits = rate_limits if isinstance(rate_limits, Mapping) else {}
-        configuration = venue.configuration(symbols or {}, fees or {}, limits)
+        configuration = venue.configuration(
+            symbols or {}, fees or {}, limits, has_stocks=stocks, has_bots=bots, is_generated=market == "generated"
+        )
+        if stocks and market is not None:
+            symbol = recording.played_stocks(market, symbol, symbols or {})
         if config is not None and configuration:
             raise ValueError("`config` replaces `symbols`, `fees` and own rate limits: move them into that file")
         enforced = [] if rate_limits is False else ["server.rate_limits=true"]

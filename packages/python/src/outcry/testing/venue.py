@@ -30,6 +30,15 @@ _RATE_LIMITS = {
     "requests_per_5_minutes": ("RAW_REQUESTS", "MINUTE", 5),
 }
 
+VOLATILITY_AUCTION_SECONDS = 30
+_STOCK_CURRENCY = "USD"
+_STOCK_NAME = re.compile(r"[A-Z0-9.-]{1,14}")
+# The calendars of the demo's stocks: only a clock that can skip a night keeps the hours of New York.
+_AROUND_THE_CLOCK = {
+    "23:59:57": "CLOSING_AUCTION", "23:59:59": "CLOSED", "00:00:00": "OPENING_AUCTION", "00:00:02": "TRADING",
+}
+_NEW_YORK_HOURS = {"09:00": "OPENING_AUCTION", "09:30": "TRADING", "16:00": "CLOSING_AUCTION", "16:10": "CLOSED"}
+
 
 def check_names(what: str, given: Iterable[str], known: Iterable[str]) -> None:
     known = list(known)
@@ -43,9 +52,29 @@ def api_symbol(symbol: str) -> str:
     return re.sub(r"^([^/:]+)/([^/:]+)(:\2)?$", r"\1\2", symbol)
 
 
-def configuration(symbols: Symbols, fees: Mapping[str, Number], rate_limits: Mapping[str, int]) -> str:
-    """TOML; empty if nothing is given."""
-    tables = [_instrument(pair, options) for pair, options in symbols.items()]
+def stock_name(symbol: str) -> str | None:
+    """ACME for ACME and for ccxt's ACME/USD; None for another pair or a contract."""
+    name = symbol.removesuffix(f"/{_STOCK_CURRENCY}")
+    return None if "/" in name else name
+
+
+def configuration(
+    symbols: Symbols,
+    fees: Mapping[str, Number],
+    rate_limits: Mapping[str, int],
+    *,
+    has_stocks: bool = False,
+    has_bots: bool = False,
+    is_generated: bool = False,
+) -> str:
+    """TOML; empty if nothing is given. `is_generated`: the exchange plays generated prices on a clock of its own."""
+    tables = []
+    for symbol, options in symbols.items():
+        stock = stock_name(symbol) if has_stocks else None
+        if stock is None:
+            tables.append(_instrument(symbol, options))
+        else:
+            tables.append(_stock(stock, options, has_bots=has_bots, is_generated=is_generated))
     if fees:
         check_names("fees", fees, ["maker", "taker"])
         tables.append(_table("[fees]", {"maker": "0.001", "taker": "0.001", **_texts(fees)}))
@@ -56,13 +85,65 @@ def configuration(symbols: Symbols, fees: Mapping[str, Number], rate_limits: Map
     return "\n".join(tables)
 
 
+def _stock(name: str, options: Mapping[str, Number], *, has_bots: bool, is_generated: bool) -> str:
+    """A stock with the rules of the demo's stocks."""
+    if not _STOCK_NAME.fullmatch(name) or "price" not in options:
+        raise ValueError(
+            f"stock {name!r} needs a name of up to 14 capital letters, digits, `.` and `-`, and a price, "
+            'as in {"ACME": {"price": 150}}'
+        )
+    check_names(f"stock {name}", options, ["price", *FILTER_FIELDS])
+    given = _texts(options)
+    tick = given.get("tick_size", "0.01")
+    step = given.get("step_size", "1")
+    fields: dict[str, Any] = {
+        "symbol": name,
+        "base": name,
+        "quote": _STOCK_CURRENCY,
+        "reference_price": text(positive(f"the price of {name}", options["price"])),
+        "history_seed": 7,
+        "price_filter": {
+            "min_price": given.get("min_price", tick),
+            "max_price": given.get("max_price", "100000"),
+            "tick_size": tick,
+        },
+        "lot_size": {
+            "min_qty": given.get("min_qty", step),
+            "max_qty": given.get("max_qty", "1000000"),
+            "step_size": step,
+        },
+        "trading": {
+            "volatility_band": "0.1",
+            "volatility_minutes": 5,
+            "volatility_auction_s": VOLATILITY_AUCTION_SECONDS,
+        },
+        "calendar": _calendar(is_generated),
+    }
+    if "min_notional" in given:
+        fields["notional"] = _notional(given["min_notional"], 0)
+    if has_bots and not is_generated:
+        fields["generated"] = True
+    return _table("[[instrument]]", fields)
+
+
+def _calendar(is_generated: bool) -> dict[str, Any]:
+    days = "mon-fri" if is_generated else "mon-sun"
+    hours = _NEW_YORK_HOURS if is_generated else _AROUND_THE_CLOCK
+    entries = [{"days": days, "time": time, "status": status} for time, status in hours.items()]
+    place = {"time_zone": "America/New_York", "holiday_rules": "NYSE"} if is_generated else {}
+    return {**place, "trading_days": True, "daily_price_limit": "0.3", "entries": entries}
+
+
 def _instrument(pair: str, options: Mapping[str, Number]) -> str:
     assets, _, margin = pair.partition(":")
     base, _, quote = assets.partition("/")
     if margin not in ("", quote):
         raise ValueError(f"symbol {pair!r} is no perpetual contract in its quote asset, such as SOL/USDT:USDT")
     if not base or not quote or "price" not in options:
-        raise ValueError(f'symbol {pair!r} needs both assets and a price, as in {{"SOL/USDT": {{"price": 150}}}}')
+        raise ValueError(
+            f'symbol {pair!r} needs both assets and a price, as in {{"SOL/USDT": {{"price": 150}}}}; '
+            "for a stock, also pass stocks=True"
+        )
     check_names(f"symbol {pair}", options, ["price", *FILTER_FIELDS, *(["price_precision"] if margin else [])])
     price, given = positive(f"the price of {pair}", options["price"]), _texts(options)
     # By default a price has five digits, and one step is worth between 0.1 and 1 of the quote asset.
@@ -90,17 +171,19 @@ def _instrument(pair: str, options: Mapping[str, Number]) -> str:
         notional = {"min_notional": smallest, "apply_to_market": True, "avg_price_mins": 0}
         precision = {name: int(it) for name, it in given.items() if name == "price_precision"}
         return _table("[[contract]]", {**fields, **precision, "funding_rate": 0, "min_notional": notional})
-    spot = {
-        "default_self_trade_prevention_mode": "EXPIRE_MAKER",
-        "notional": {
-            "min_notional": smallest,
-            "apply_min_to_market": True,
-            "max_notional": 9_000_000,
-            "apply_max_to_market": False,
-            "avg_price_mins": 5,
-        },
-    }
+    spot = {"default_self_trade_prevention_mode": "EXPIRE_MAKER", "notional": _notional(smallest, 9_000_000)}
     return _table("[[instrument]]", {**fields, **spot})
+
+
+def _notional(smallest: str, largest: int) -> dict[str, Any]:
+    """The filter NOTIONAL. A `largest` of 0 is no limit."""
+    return {
+        "min_notional": smallest,
+        "apply_min_to_market": True,
+        "max_notional": largest,
+        "apply_max_to_market": False,
+        "avg_price_mins": 5,
+    }
 
 
 def _power_of_ten(exponent: int) -> str:
@@ -116,8 +199,13 @@ def _table(header: str, fields: Mapping[str, Any]) -> str:
 
 
 def _pairs(fields: Mapping[str, Any]) -> list[str]:
-    """Strings, integers and booleans have the same form in TOML and JSON."""
-    return [
-        f"{name} = {{ {', '.join(_pairs(value))} }}" if isinstance(value, dict) else f"{name} = {json.dumps(value)}"
-        for name, value in fields.items()
-    ]
+    return [f"{name} = {_value(value)}" for name, value in fields.items()]
+
+
+def _value(value: Any) -> str:
+    if isinstance(value, dict):
+        return f"{{ {', '.join(_pairs(value))} }}"
+    if isinstance(value, list):
+        return f"[{', '.join(map(_value, value))}]"
+    # Strings, integers and booleans have the same form in TOML and JSON.
+    return json.dumps(value)
