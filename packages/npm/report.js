@@ -1,5 +1,8 @@
 // Text for failed tests: what the bot sent, what was rejected, and what happened to its orders.
 
+import { advice } from './stream-advice.js';
+import { USER } from './subscriptions.js';
+
 /** @typedef {import('./exchange.js').Exchange} Exchange */
 /** @typedef {(exchange: Exchange) => Promise<string[]>} Part */
 
@@ -13,7 +16,7 @@ const CONTROL_CHARACTERS = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g;
  * @param {Exchange} exchange
  */
 export function activity(exchange) {
-  return join(exchange, [requests, rejections, bots]);
+  return join(exchange, [requests, streams, rejections, bots]);
 }
 
 /**
@@ -21,7 +24,7 @@ export function activity(exchange) {
  * @param {Exchange} exchange
  */
 export function failure(exchange) {
-  return join(exchange, [requests, rejections, faults, orders, bots]);
+  return join(exchange, [requests, streams, rejections, faults, orders, bots]);
 }
 
 /**
@@ -55,6 +58,22 @@ async function requests(exchange) {
 function describeError({ method, status, body, rule }) {
   const detail = body?.code === undefined ? '' : ` ${body.code} ${body.msg}`;
   return `${method}: status ${status}${detail}${rule ? ` (rule ${rule})` : ''}`;
+}
+
+/**
+ * Each one is named, because any of them may be what the bot waits for.
+ * @type {Part}
+ */
+async function streams(exchange) {
+  const silent = (await exchange._lane?.silentSubscriptions()) ?? [];
+  if (silent.length === 0) return [];
+  const instruments = await exchange.server._instruments();
+  const lines = silent.map((subscription) => {
+    const name = subscription.name === USER ? 'user data' : subscription.name;
+    const place = subscription.base ? ` on ${subscription.base}` : '';
+    return `  ${name}${place}: ${advice(subscription, instruments, exchange._recorded)}`;
+  });
+  return ['streams that have sent nothing:', ...lines];
 }
 
 /** @type {Part} */

@@ -10,6 +10,8 @@ from http.client import HTTPException
 from typing import TYPE_CHECKING, Any
 
 from outcry.testing.connection import Refused, escaped
+from outcry.testing.stream_advice import advice
+from outcry.testing.subscriptions import USER
 
 if TYPE_CHECKING:
     from outcry.testing.exchange import Exchange
@@ -21,12 +23,12 @@ _CONTROL_CHARACTERS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 def activity(exchange: Exchange) -> str:
     """What the bot has done so far."""
-    return _join(exchange, [_requests, _rejections, _bots])
+    return _join(exchange, [_requests, _streams, _rejections, _bots])
 
 
 def failure(exchange: Exchange) -> str:
     """The same, with fault rules and orders."""
-    return _join(exchange, [_requests, _rejections, _faults, _orders, _bots])
+    return _join(exchange, [_requests, _streams, _rejections, _faults, _orders, _bots])
 
 
 def source_of(function: Callable[[], object]) -> str:
@@ -67,6 +69,20 @@ def _error(request: Mapping[str, Any]) -> str:
     detail = f" {body.get('code')} {body.get('msg')}" if isinstance(body, dict) else ""
     rule = f" (rule {request['rule']})" if request["rule"] else ""
     return f"{request['method']}: status {request['status']}{detail}{rule}"
+
+
+def _streams(exchange: Exchange) -> list[str]:
+    """Each one is named, because any of them may be what the bot waits for."""
+    silent = exchange._lane.silent_subscriptions() if exchange._lane else []
+    if not silent:
+        return []
+    recorded = exchange._recorded_symbols()
+    lines = ["streams that have sent nothing:"]
+    for subscription in silent:
+        name = "user data" if subscription.name == USER else subscription.name
+        place = f" on {subscription.base}" if subscription.base else ""
+        lines.append(f"  {name}{place}: {advice(subscription, exchange.server._instruments(), recorded)}")
+    return lines
 
 
 def _rejections(exchange: Exchange) -> list[str]:
