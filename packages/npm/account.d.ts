@@ -63,8 +63,9 @@ export declare class Account {
      * @param {string} name
      * @param {Funds} funds
      * @param {boolean} [isUnlimited] exempt `call` and `order` too
+     * @param {boolean} [maySellShort]
      */
-    static open(server: Running, name: string, funds: Funds, isUnlimited?: boolean): Promise<Account>;
+    static open(server: Running, name: string, funds: Funds, isUnlimited?: boolean, maySellShort?: boolean): Promise<Account>;
     /**
      * Sends a signed request: `call('GET', '/api/v3/account')`.
      * @param {string} method
@@ -118,7 +119,18 @@ export declare class Account {
      */
     balance(asset: string): Promise<string>;
     /**
-     * The open position in a contract, with the fields of the admin API. Amounts are exact strings.
+     * The borrowed amount of each asset that the account owes, with eight decimals. `balance` does not subtract it.
+     * @returns {Promise<Record<string, string>>}
+     */
+    debts(): Promise<Record<string, string>>;
+    /**
+     * The borrowed amount of an asset, with eight decimals. It includes the shares that open sell orders have borrowed.
+     * @param {string} asset
+     */
+    debt(asset: string): Promise<string>;
+    /**
+     * The open position in a contract or a stock. Amounts are exact strings, and a short quantity is negative.
+     * That of a contract has the fields of the admin API, and that of a stock `symbol`, `quantity` and `borrowed`.
      * @param {string} symbol
      * @param {'LONG' | 'SHORT'} [side] chooses one in hedge mode
      * @returns {Promise<Record<string, any> | undefined>}

@@ -63,9 +63,11 @@ export class Account {
    * @param {string} name
    * @param {Funds} funds
    * @param {boolean} [isUnlimited] exempt `call` and `order` too
+   * @param {boolean} [maySellShort]
    */
-  static async open(server, name, funds, isUnlimited = false) {
-    await server._admin('POST', 'accounts', { name });
+  static async open(server, name, funds, isUnlimited = false, maySellShort = false) {
+    // An older exchange would reject the field.
+    await server._admin('POST', 'accounts', maySellShort ? { name, shortSales: true } : { name });
     const keys = `accounts/${encodeURIComponent(name)}/keys`;
     // Only an exchange that the fixtures have started lets a sender in without a password.
     const sender = server._extras.fixOrderEntry && !isUnlimited ? `TEST-${randomBytes(6).toString('hex')}` : '';
@@ -122,9 +124,18 @@ export class Account {
    */
   async _storedName(symbol) {
     if (symbol.includes(':')) return this._contract(symbol);
-    const [base = '', quote] = symbol.split('/');
-    const isBaseListed = quote && (await this.server._instruments()).some((known) => known.symbol === base);
-    return isBaseListed && (await this.server._stocks()).get(base) === quote ? base : apiSymbol(symbol);
+    return symbol.includes('/') ? ((await this.#stock(symbol)) ?? apiSymbol(symbol)) : symbol;
+  }
+
+  /**
+   * The stored name of a stock, given that or the spelling of ccxt; undefined for any other symbol.
+   * @param {string} symbol
+   */
+  async #stock(symbol) {
+    const [base = ''] = symbol.split('/');
+    if ((await this.server._instruments()).every((known) => known.symbol !== base)) return undefined;
+    const currency = (await this.server._stocks()).get(base);
+    return currency && [base, `${base}/${currency}`].includes(symbol) ? base : undefined;
   }
 
   /**
@@ -210,27 +221,63 @@ export class Account {
   async balance(asset) {
     const isWallet = [...(await this.server._contracts()).values()].some((it) => it.wallet === asset);
     if (!isWallet) return (await this.balances())[asset] ?? decimal(0n);
-    /** @type {{ balances: { asset: string, free: string, locked: string }[] }} */
-    const { balances } = await this._admin('GET', `accounts/${encodeURIComponent(this.name)}`);
+    const balances = await this.#adminBalances();
     const parts = balances.filter((it) => it.asset === asset).flatMap((it) => [it.free, it.locked]);
-    const total = sum(parts.map((it) => (it.startsWith('-') ? -units(it.slice(1)) : units(it))));
-    return total < 0n ? `-${decimal(-total)}` : decimal(total);
+    return decimal(sum(parts.map((part) => (part.startsWith('-') ? -units(part.slice(1)) : units(part)))));
+  }
+
+  /** @returns {Promise<{ asset: string, free: string, locked: string, borrowed?: string }[]>} */
+  async #adminBalances() {
+    return (await this._admin('GET', `accounts/${encodeURIComponent(this.name)}`)).balances;
   }
 
   /**
-   * The open position in a contract, with the fields of the admin API. Amounts are exact strings.
+   * The borrowed amount of each asset that the account owes, with eight decimals. `balance` does not subtract it.
+   * @returns {Promise<Record<string, string>>}
+   */
+  async debts() {
+    const owed = (await this.#adminBalances()).filter((balance) => units(balance.borrowed ?? 0) > 0n);
+    return Object.fromEntries(owed.map((balance) => [balance.asset, decimal(units(balance.borrowed ?? 0))]));
+  }
+
+  /**
+   * The borrowed amount of an asset, with eight decimals. It includes the shares that open sell orders have borrowed.
+   * @param {string} asset
+   */
+  async debt(asset) {
+    return (await this.debts())[await this._storedName(asset)] ?? decimal(0n);
+  }
+
+  /**
+   * The open position in a contract or a stock. Amounts are exact strings, and a short quantity is negative.
+   * That of a contract has the fields of the admin API, and that of a stock `symbol`, `quantity` and `borrowed`.
    * @param {string} symbol
    * @param {'LONG' | 'SHORT'} [side] chooses one in hedge mode
    * @returns {Promise<Record<string, any> | undefined>}
    */
   async position(symbol, side) {
     if (![undefined, 'BOTH', 'LONG', 'SHORT'].includes(side)) throw new RangeError("side is 'LONG' or 'SHORT'");
+    const stock = await this.#stock(symbol);
+    if (stock) return this.#stockPosition(stock, side);
     const name = await this._contract(symbol);
     /** @type {Record<string, any>[]} */
     const positions = await this._admin('GET', `accounts/${encodeURIComponent(this.name)}/positions`);
     const found = positions.filter((it) => it.symbol === name && (side === undefined || it.positionSide === side));
     if (found.length > 1) throw new TypeError(`the account is both long and short in ${name}: pass 'LONG' or 'SHORT'`);
     return found[0];
+  }
+
+  /**
+   * @param {string} stock
+   * @param {string} [side]
+   */
+  async #stockPosition(stock, side) {
+    // One response has the balance and the debt of the same moment.
+    const shares = (await this.#adminBalances()).find((balance) => balance.asset === stock);
+    const borrowed = units(shares?.borrowed ?? 0);
+    const quantity = units(shares?.free ?? 0) + units(shares?.locked ?? 0) - borrowed;
+    if (quantity === 0n || side === (quantity > 0n ? 'SHORT' : 'LONG')) return undefined;
+    return { symbol: stock, quantity: decimal(quantity), borrowed: decimal(borrowed) };
   }
 
   /**

@@ -20,6 +20,7 @@ export declare function positive(name: string, amount: Amount): bigint;
 /**
  * Units as text with eight decimals.
  * @param {bigint} value
+ * @returns {string}
  */
 export declare function decimal(value: bigint): string;
 /**

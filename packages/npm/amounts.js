@@ -39,8 +39,10 @@ export function positive(name, amount) {
 /**
  * Units as text with eight decimals.
  * @param {bigint} value
+ * @returns {string}
  */
 export function decimal(value) {
+  if (value < 0n) return `-${decimal(-value)}`;
   return `${value / ONE}.${String(value % ONE).padStart(8, '0')}`;
 }
 

@@ -164,6 +164,20 @@ export declare class Exchange extends Trader {
     /** Ends the trading day of all stocks, and opens the next one. A halted or delisted stock stays so. */
     endDay(): Promise<void>;
     /**
+     * Changes a stock's yearly fee for short positions, or the shares that all accounts together can borrow.
+     * A `borrowFee` of '0.05' is 5 %. `borrowable` may be 'unlimited'. Existing loans stay.
+     * @param {string} symbol
+     * @param {import('./venue.js').LendingTerms} terms
+     */
+    setLending(symbol: string, terms: import('./venue.js').LendingTerms): Promise<void>;
+    /**
+     * Recalls shares that this account has borrowed, by default all.
+     * Its sell orders of the stock expire, and a market order buys the shares in as soon as the book has asks.
+     * @param {string} symbol
+     * @param {Amount} [quantity]
+     */
+    recall(symbol: string, quantity?: Amount): Promise<void>;
+    /**
      * Changes this account's commission rates. '0.001' is 0.1 %.
      * @param {{ maker: Amount, taker: Amount }} options
      */
@@ -213,6 +227,6 @@ export declare class Exchange extends Trader {
     _dismissFaults(): void;
     _removeFaults(): Promise<void>;
     _stopBots(): Promise<void>;
-    /** Stops bots, removes fault rules, undoes changes of symbols, and cancels both accounts' open orders. */
+    /** Stops bots, ends fault rules and loans, undoes changes of symbols, and cancels both accounts' orders. */
     close(): Promise<void>;
 }

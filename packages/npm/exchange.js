@@ -3,14 +3,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
-import { decimal, short, text } from './amounts.js';
+import { decimal, positive, short, text } from './amounts.js';
 import { Bot } from './bots.js';
 import { Refused, ignore } from './connection.js';
 import { Fault, ruleOf } from './faults.js';
 import { Market } from './market.js';
 import * as report from './report.js';
 import { Trader } from './trader.js';
-import { FILTER_TYPES, VOLATILITY_AUCTION_SECONDS, checkNames } from './venue.js';
+import { FILTER_TYPES, LENDING_TERMS, VOLATILITY_AUCTION_SECONDS, checkNames } from './venue.js';
 
 /** @typedef {import('./account.js').Account} Account */
 /** @typedef {import('./account.js').Order} Order */
@@ -368,6 +368,31 @@ export class Exchange extends Trader {
   }
 
   /**
+   * Changes a stock's yearly fee for short positions, or the shares that all accounts together can borrow.
+   * A `borrowFee` of '0.05' is 5 %. `borrowable` may be 'unlimited'. Existing loans stay.
+   * @param {string} symbol
+   * @param {import('./venue.js').LendingTerms} terms
+   */
+  async setLending(symbol, terms) {
+    checkNames('setLending()', terms, LENDING_TERMS);
+    const given = Object.entries(terms).flatMap(([name, value]) => (value === undefined ? [] : [[name, text(value)]]));
+    if (given.length === 0) throw new TypeError('setLending() changes nothing: pass borrowFee or borrowable');
+    const path = `${await this.#instrument(symbol)}/lending`;
+    await this.#change(path, Object.fromEntries(given), await this._admin('GET', path));
+  }
+
+  /**
+   * Recalls shares that this account has borrowed, by default all.
+   * Its sell orders of the stock expire, and a market order buys the shares in as soon as the book has asks.
+   * @param {string} symbol
+   * @param {Amount} [quantity]
+   */
+  async recall(symbol, quantity) {
+    const part = quantity === undefined ? {} : { quantity: short(positive('the quantity', quantity)) };
+    await this._admin('POST', `${await this.#instrument(symbol)}/recall`, { account: this.name, ...part });
+  }
+
+  /**
    * Changes this account's commission rates. '0.001' is 0.1 %.
    * @param {{ maker: Amount, taker: Amount }} options
    */
@@ -506,7 +531,15 @@ export class Exchange extends Trader {
     await Promise.all(this._bots.map((bot) => bot.stop()));
   }
 
-  /** Stops bots, removes fault rules, undoes changes of symbols, and cancels both accounts' open orders. */
+  /** In a market that is kept, a loan would use up borrowable shares, and its buy-in would trade later. */
+  async #repayDebts() {
+    if (Object.keys(await this.debts()).length === 0) return;
+    // Open orders hold borrowed shares, and return them when they end.
+    await this.cancel();
+    for (const [asset, amount] of Object.entries(await this.debts())) await this.deposit(asset, amount);
+  }
+
+  /** Stops bots, ends fault rules and loans, undoes changes of symbols, and cancels both accounts' orders. */
   async close() {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -515,6 +548,7 @@ export class Exchange extends Trader {
       () => this._removeFaults(),
       ...this.#clients.map((client) => () => client.close()),
       () => this._lane?.close(),
+      () => this.#repayDebts(),
       ...[...this.#undo].map(([path, fields]) => () => this.#put(path, fields)),
       () => this.cancel(),
       () => this.others.cancel(),

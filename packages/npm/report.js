@@ -1,5 +1,6 @@
 // Text for failed tests: what the bot sent, what was rejected, and what happened to its orders.
 
+import { short, units } from './amounts.js';
 import { advice } from './stream-advice.js';
 import { USER } from './subscriptions.js';
 
@@ -24,7 +25,7 @@ export function activity(exchange) {
  * @param {Exchange} exchange
  */
 export function failure(exchange) {
-  return join(exchange, [requests, streams, rejections, faults, orders, bots]);
+  return join(exchange, [requests, streams, rejections, faults, debts, orders, bots]);
 }
 
 /**
@@ -94,6 +95,12 @@ async function faults(exchange) {
     lines.push(...(hits.length > 0 ? section(heading, hits) : [heading]));
   }
   return lines;
+}
+
+/** @type {Part} */
+async function debts(exchange) {
+  const owed = Object.entries(await exchange.debts()).map(([asset, amount]) => `${short(units(amount))} ${asset}`);
+  return owed.length > 0 ? [`the account has borrowed ${owed.join(', ')}`] : [];
 }
 
 /** @type {Part} */

@@ -21,6 +21,10 @@ export type ExchangeOptions = {
      */
     stocks?: boolean;
     /**
+     * accounts may sell stocks short, and start with cash alone
+     */
+    shortSales?: boolean;
+    /**
      * values for `outcry serve --set`
      */
     settings?: string[];
@@ -71,17 +75,19 @@ export declare class Running {
     /** @type {Set<Exchange>} */
     _exchanges: Set<Exchange>;
     _marketNumber: number;
-    _funds: import("./account.js").Funds;
+    /** @type {Funds | undefined} */
+    _funds: Funds | undefined;
     _extras: Extras;
     /**
      * `lanes`: give each test a port of its own. That port is on the exchange's loopback interface, so leave this off
-     * for a container or another machine.
+     * for a container or another machine. `shortSales`: accounts may sell stocks short, and start with cash alone.
      * @param {string} http
      * @param {string} token
-     * @param {{ lanes?: boolean }} [options]
+     * @param {{ lanes?: boolean, shortSales?: boolean }} [options]
      */
     constructor(http: string, token: string, options?: {
         lanes?: boolean;
+        shortSales?: boolean;
     });
     /** `http` with TLS. It needs a `Server` with `tls: true`. */
     get https(): string;
@@ -121,13 +127,20 @@ export declare class Running {
     /**
      * Creates an account with an API key.
      * @param {Funds} [funds]
+     * @param {{ shortSales?: boolean }} [options] it replaces the option of that name
      */
-    account(funds?: Funds): Promise<Account>;
+    account(funds?: Funds, options?: {
+        shortSales?: boolean;
+    }): Promise<Account>;
+    _isStockExchange(): Promise<boolean>;
     /**
      * Creates an account, and returns the `Exchange` that a test uses it through.
      * @param {Funds} [funds]
+     * @param {{ shortSales?: boolean }} [options] as for `account`
      */
-    exchange(funds?: Funds): Promise<Exchange>;
+    exchange(funds?: Funds, options?: {
+        shortSales?: boolean;
+    }): Promise<Exchange>;
     /**
      * An order's history, and why it was not filled.
      * @param {number | bigint} orderId
@@ -186,13 +199,16 @@ export declare class Server extends Running {
      * @param {string} http
      * @param {string} token
      * @param {Process} process
+     * @param {boolean} [shortSales]
      */
-    constructor(http: string, token: string, process: Process);
+    constructor(http: string, token: string, process: Process, shortSales?: boolean);
     /**
      * @param {ServerOptions} [options]
      * @returns {Promise<Server>}
      */
     static start(options?: ServerOptions): Promise<Server>;
+    /** @override */
+    _isStockExchange(): Promise<boolean>;
     /** The data folder of the current market. */
     get data(): string;
     /** The server's output so far. */

@@ -22,6 +22,7 @@ import { checkNames, configuration } from './venue.js';
  * @typedef {object} ExchangeOptions
  * @property {boolean} [bots] run the demo's bots
  * @property {boolean} [stocks] list stocks in place of crypto pairs
+ * @property {boolean} [shortSales] accounts may sell stocks short, and start with cash alone
  * @property {string[]} [settings] values for `outcry serve --set`
  * @property {string} [program] the path of the binary
  * @property {import('./venue.js').Symbols} [symbols] as in `{ 'SOL/USDT': { price: 150 } }`, or with
@@ -37,14 +38,17 @@ import { checkNames, configuration } from './venue.js';
 /** @typedef {ExchangeOptions & import('./recording.js').RecordingOptions} ServerOptions */
 
 const OPTIONS = ['bots', 'settings', 'program', 'symbols', 'fees', 'rateLimits', 'config', 'shared', 'funds'];
+const STOCK_OPTIONS = ['stocks', 'shortSales'];
 const COUNTERPARTY_BALANCE = 10_000_000_000;
-const STOCK_FUNDS = { STK001: 1000, STK002: 1000, STK003: 1000, USD: 1_000_000 };
+const STOCK_CASH = 1_000_000;
+const STOCK_SHARES = { STK001: 1000, STK002: 1000, STK003: 1000 };
 /** In a recorded market, an account has this much of each quote asset by default, and nothing else. */
 const RECORDING_FUNDS = 10_000;
 
 /** A client for an exchange that is already running. It needs the admin API token. */
 export class Running {
   #hasLanes;
+  #hasShortSales;
   #lastNumber = 0;
   /** @type {Promise<Set<string>> | undefined} */
   #taken;
@@ -59,24 +63,26 @@ export class Running {
   /** @type {Set<Exchange>} */
   _exchanges = new Set();
   _marketNumber = 0;
-  _funds = FUNDS;
+  /** @type {Funds | undefined} */
+  _funds;
   _extras = new Extras();
   #token;
 
   /**
    * `lanes`: give each test a port of its own. That port is on the exchange's loopback interface, so leave this off
-   * for a container or another machine.
+   * for a container or another machine. `shortSales`: accounts may sell stocks short, and start with cash alone.
    * @param {string} http
    * @param {string} token
-   * @param {{ lanes?: boolean }} [options]
+   * @param {{ lanes?: boolean, shortSales?: boolean }} [options]
    */
   constructor(http, token, options = {}) {
-    checkNames('Running', options, ['lanes']);
-    const { lanes = false } = options;
+    checkNames('Running', options, ['lanes', 'shortSales']);
+    const { lanes = false, shortSales = false } = options;
     this.http = http;
     this.ws = http.replace('http', 'ws');
     this.#token = token;
     this.#hasLanes = lanes;
+    this.#hasShortSales = shortSales;
   }
 
   /** `http` with TLS. It needs a `Server` with `tls: true`. */
@@ -150,21 +156,54 @@ export class Running {
   /**
    * Creates an account with an API key.
    * @param {Funds} [funds]
+   * @param {{ shortSales?: boolean }} [options] it replaces the option of that name
    */
-  async account(funds = this._funds) {
+  async account(funds = this._funds, options = {}) {
+    checkNames('account()', options, ['shortSales']);
+    const { shortSales = this.#hasShortSales } = options;
     this._noteChange();
-    return Account.open(this, await this.#name('test'), funds);
+    if (shortSales) await this.#checkCanSellShort();
+    funds ??= await this.#defaultFunds(shortSales);
+    return Account.open(this, await this.#name('test'), funds, false, shortSales);
+  }
+
+  async #checkCanSellShort() {
+    const stocks = await this._stocks();
+    // A recording's symbols are stocks only if the exchange was started with short sales.
+    const recorded = await this._recordedSymbols();
+    if (recorded.length > 0 ? recorded.some((symbol) => stocks.has(symbol)) : stocks.size > 0) return;
+    throw new RangeError(
+      'this market has no stock that can be sold short: start it with stocks: true and shortSales: true',
+    );
+  }
+
+  /**
+   * @param {boolean} maySellShort
+   * @returns {Promise<Funds>}
+   */
+  async #defaultFunds(maySellShort) {
+    if (!maySellShort && !(await this._isStockExchange())) return FUNDS;
+    const stocks = await this._stocks();
+    const cash = [...stocks.values()].map((currency) => [currency, STOCK_CASH]);
+    const shares = Object.entries(STOCK_SHARES).filter(([stock]) => stocks.has(stock));
+    return Object.fromEntries(maySellShort ? cash : [...shares, ...cash]);
+  }
+
+  async _isStockExchange() {
+    const { size } = await this._stocks();
+    return size > 0 && size === (await this._instruments()).length;
   }
 
   /**
    * Creates an account, and returns the `Exchange` that a test uses it through.
    * @param {Funds} [funds]
+   * @param {{ shortSales?: boolean }} [options] as for `account`
    */
-  async exchange(funds = this._funds) {
+  async exchange(funds = this._funds, options = {}) {
     const release = await this._acquire();
     try {
       const others = await (this.#others ??= this.#openCounterparty());
-      const own = await this.account(funds);
+      const own = await this.account(funds, options);
       const lane = this.#hasLanes ? await Lane.open(this, own.name) : undefined;
       const exchange = new Exchange(own, others, lane, await this._recordedSymbols());
       this._exchanges.add(exchange);
@@ -298,6 +337,7 @@ export class Running {
 export class Server extends Running {
   #process;
   #isRecorded = false;
+  #hasStocks = false;
   #isUsed = false;
   #users = 0;
   /** @type {Promise<void> | undefined} */
@@ -309,9 +349,10 @@ export class Server extends Running {
    * @param {string} http
    * @param {string} token
    * @param {Process} process
+   * @param {boolean} [shortSales]
    */
-  constructor(http, token, process) {
-    super(http, token, { lanes: true });
+  constructor(http, token, process, shortSales) {
+    super(http, token, { lanes: true, shortSales });
     this.#process = process;
     this._extras = process.extras;
   }
@@ -321,8 +362,11 @@ export class Server extends Running {
    * @returns {Promise<Server>}
    */
   static async start(options = {}) {
-    checkNames('Server.start()', options, [...OPTIONS, 'stocks', 'tls', 'itch', 'market', 'futures', ...FLAGS]);
+    checkNames('Server.start()', options, [...OPTIONS, ...STOCK_OPTIONS, 'tls', 'itch', 'market', 'futures', ...FLAGS]);
     const { bots, settings = [], program = binary(), symbols = {}, fees = {}, rateLimits, config } = options;
+    if (options.shortSales && !options.stocks && config === undefined) {
+      throw new TypeError('only stocks can be sold short: also pass stocks: true');
+    }
     const market = { hasStocks: options.stocks, hasBots: bots, isGenerated: options.market === 'generated' };
     const toml = configuration(symbols, fees, typeof rateLimits === 'object' ? rateLimits : {}, market);
     if (config !== undefined && toml) {
@@ -332,14 +376,17 @@ export class Server extends Running {
     const args = [...SETTINGS, ...enforced, ...settings].flatMap((it) => ['--set', it]);
     args.push(...(bots ? [] : ['--no-bots']), ...(config === undefined ? [] : ['--config', resolve(config)]));
     if (options.stocks) args.push('--stocks');
+    if (options.shortSales) args.push('--short-sales');
     const symbol = options.stocks && options.market !== undefined ? playedStocks(options, symbols) : options.symbol;
-    const process = new Process(program, [...args, ...recordingArguments({ ...options, symbol })], toml, new Extras(options));
+    args.push(...recordingArguments({ ...options, symbol }));
+    const process = new Process(program, args, toml, new Extras(options));
     try {
       const { http, token } = await process.start(0);
-      const server = new Server(http, token, process);
+      const server = new Server(http, token, process, options.shortSales);
       server._isShared = options.shared ?? false;
       server.#isRecorded = options.market !== undefined;
-      server._funds = options.funds ?? (await server.#defaultFunds(options.stocks));
+      server.#hasStocks = options.stocks ?? false;
+      server._funds = options.funds ?? (server.#isRecorded ? await server.#recordingFunds() : undefined);
       return server;
     } catch (error) {
       await process.remove();
@@ -348,9 +395,13 @@ export class Server extends Running {
     }
   }
 
+  /** @override */
+  async _isStockExchange() {
+    return this.#hasStocks;
+  }
+
   /** Holdings of the base asset would add their own profit to the bot's. */
-  async #defaultFunds(hasStocks = false) {
-    if (!this.#isRecorded) return hasStocks ? STOCK_FUNDS : FUNDS;
+  async #recordingFunds() {
     const recorded = await this._recordedSymbols();
     /** @type {{ symbols: { symbol: string, quoteAsset: string }[] }} */
     const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', {});

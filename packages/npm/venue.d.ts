@@ -1,6 +1,10 @@
 export type Amount = import('./amounts.js').Amount;
 export type Filters = Partial<Record<keyof typeof FILTER_TYPES, Amount>>;
-export type Symbols = Record<string, Filters & {
+export type LendingTerms = {
+    borrowFee?: Amount;
+    borrowable?: Amount;
+};
+export type Symbols = Record<string, Filters & LendingTerms & {
     price: Amount;
     pricePrecision?: number;
 }>;
@@ -11,7 +15,8 @@ export type Fees = {
 export type RateLimits = Partial<Record<keyof typeof RATE_LIMITS, number>>;
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {Partial<Record<keyof typeof FILTER_TYPES, Amount>>} Filters */
-/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair or stock */
+/** @typedef {{ borrowFee?: Amount, borrowable?: Amount }} LendingTerms */
+/** @typedef {Record<string, Filters & LendingTerms & { price: Amount, pricePrecision?: number }>} Symbols by name */
 /** @typedef {{ maker?: Amount, taker?: Amount }} Fees */
 /** @typedef {Partial<Record<keyof typeof RATE_LIMITS, number>>} RateLimits */
 /** The filters that a test can set, with their place in `exchangeInfo`. */
@@ -46,6 +51,7 @@ declare const RATE_LIMITS: {
         count: number;
     };
 };
+export declare const LENDING_TERMS: string[];
 export declare const VOLATILITY_AUCTION_SECONDS = 30;
 /**
  * @param {string} what

@@ -4,7 +4,8 @@ import { positive, short, text } from './amounts.js';
 
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {Partial<Record<keyof typeof FILTER_TYPES, Amount>>} Filters */
-/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair or stock */
+/** @typedef {{ borrowFee?: Amount, borrowable?: Amount }} LendingTerms */
+/** @typedef {Record<string, Filters & LendingTerms & { price: Amount, pricePrecision?: number }>} Symbols by name */
 /** @typedef {{ maker?: Amount, taker?: Amount }} Fees */
 /** @typedef {Partial<Record<keyof typeof RATE_LIMITS, number>>} RateLimits */
 
@@ -26,6 +27,7 @@ const RATE_LIMITS = {
   requestsPer5Minutes: { kind: 'RAW_REQUESTS', interval: 'MINUTE', count: 5 },
 };
 
+export const LENDING_TERMS = ['borrowFee', 'borrowable'];
 export const VOLATILITY_AUCTION_SECONDS = 30;
 const STOCK_CURRENCY = 'USD';
 const STOCK_NAME = /^[A-Z0-9.-]{1,14}$/;
@@ -107,7 +109,7 @@ function stock(name, options, { hasBots = false, isGenerated = false }) {
         'as in { ACME: { price: 150 } }',
     );
   }
-  checkNames(`stock ${name}`, options, ['price', ...Object.keys(FILTER_TYPES)]);
+  checkNames(`stock ${name}`, options, ['price', ...Object.keys(FILTER_TYPES), ...LENDING_TERMS]);
   const tick = text(options.tickSize ?? '0.01');
   const step = text(options.stepSize ?? 1);
   return table('[[instrument]]', {
@@ -129,6 +131,8 @@ function stock(name, options, { hasBots = false, isGenerated = false }) {
     trading: { volatility_band: '0.1', volatility_minutes: 5, volatility_auction_s: VOLATILITY_AUCTION_SECONDS },
     calendar: calendar(isGenerated),
     ...(options.minNotional !== undefined && { notional: notionalFilter(text(options.minNotional), 0) }),
+    ...(options.borrowFee !== undefined && { borrow_fee: text(options.borrowFee) }),
+    ...(options.borrowable !== undefined && { borrowable: text(options.borrowable) }),
     ...(hasBots && !isGenerated && { generated: true }),
   });
 }

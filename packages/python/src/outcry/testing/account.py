@@ -24,7 +24,7 @@ FUNDS: Mapping[str, Number] = {"BTC": 10, "ETH": 100, "LTC": 1000, "USDT": 1_000
 
 PAGE_LENGTH = 1000
 _FUTURES_PATHS = {"myTrades": "userTrades"}
-_NAME_FIELDS = ("account", "quote", "symbol")
+_NAME_FIELDS = ("account", "asset", "quote", "symbol")
 
 
 class Account:
@@ -36,11 +36,20 @@ class Account:
     A symbol such as LTCUSDT is the spot symbol. The contract of that name is LTCUSDT.P, and its wallet is USDT.F.
     """
 
-    def __init__(self, server: Running, name: str, funds: Mapping[str, Number], *, unlimited: bool = False) -> None:
+    def __init__(
+        self,
+        server: Running,
+        name: str,
+        funds: Mapping[str, Number],
+        *,
+        unlimited: bool = False,
+        short_sales: bool = False,
+    ) -> None:
         self.server = server
         self.name = name
         self._market_number = server._market_number
-        server._admin("POST", "accounts", {"name": name})
+        # An older exchange would reject the field.
+        server._admin("POST", "accounts", {"name": name, "shortSales": True} if short_sales else {"name": name})
         # Only an exchange that the fixtures have started lets a sender in without a password.
         has_sender = server._extras.fix_order_entry is not None and not unlimited
         self._fix_sender = f"TEST-{secrets.token_hex(6)}" if has_sender else None
@@ -79,9 +88,15 @@ class Account:
         """Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME."""
         if ":" in symbol:
             return self._contract(symbol)
-        base, _, quote = symbol.partition("/")
-        is_base_listed = bool(quote) and any(known["symbol"] == base for known in self.server._instruments())
-        return base if is_base_listed and self.server._stocks().get(base) == quote else api_symbol(symbol)
+        return (self._stock(symbol) or api_symbol(symbol)) if "/" in symbol else symbol
+
+    def _stock(self, symbol: str) -> str | None:
+        """The stored name of a stock, given that or the spelling of ccxt; None for any other symbol."""
+        base = symbol.partition("/")[0]
+        if all(known["symbol"] != base for known in self.server._instruments()):
+            return None
+        currency = self.server._stocks().get(base)
+        return base if currency and symbol in (base, f"{base}/{currency}") else None
 
     def _contract(self, symbol: str) -> str:
         """The stored name of a contract, given that, its symbol on `/fapi`, or the spelling of ccxt."""
@@ -139,18 +154,41 @@ class Account:
         balances = self._admin("GET", f"accounts/{escaped(self.name)}")["balances"]
         return sum((Decimal(it["free"]) + Decimal(it["locked"]) for it in balances if it["asset"] == asset), Decimal(0))
 
-    def position(self, symbol: str, side: str | None = None) -> dict[str, Any] | None:
-        """The open position in a contract, with the fields of the admin API, or None. Amounts are `Decimal`.
+    def debts(self) -> dict[str, Decimal]:
+        """The borrowed amount of each asset that the account owes. `balance` does not subtract it."""
+        balances = self._admin("GET", f"accounts/{escaped(self.name)}")["balances"]
+        borrowed = {balance["asset"]: Decimal(balance.get("borrowed", 0)) for balance in balances}
+        return {asset: amount for asset, amount in borrowed.items() if amount}
 
-        In hedge mode, `side` chooses between "LONG" and "SHORT".
+    def debt(self, asset: str) -> Decimal:
+        """The borrowed amount of an asset. It includes the shares that open sell orders have borrowed."""
+        return self.debts().get(self._stored_name(asset), Decimal(0))
+
+    def position(self, symbol: str, side: str | None = None) -> dict[str, Any] | None:
+        """The open position in a contract or a stock, or None. Amounts are `Decimal`, and a short quantity is negative.
+
+        That of a contract has the fields of the admin API; in hedge mode, `side` chooses between "LONG" and "SHORT".
+        That of a stock has `symbol`, `quantity` and `borrowed`.
         """
         if side not in (None, "BOTH", "LONG", "SHORT"):
             raise ValueError(f'side is {side!r}: pass "LONG" or "SHORT"')
+        if stock := self._stock(symbol):
+            return self._stock_position(stock, side)
         symbol, positions = self._contract(symbol), self._admin("GET", f"accounts/{escaped(self.name)}/positions")
         found = [it for it in positions if it["symbol"] == symbol and side in (None, it["positionSide"])]
         if len(found) > 1:
             raise ValueError(f'the account is both long and short in {symbol}: pass side="LONG" or side="SHORT"')
         return _with_decimals(found[0]) if found else None
+
+    def _stock_position(self, stock: str, side: str | None) -> dict[str, Any] | None:
+        # One response has the balance and the debt of the same moment.
+        balances = self._admin("GET", f"accounts/{escaped(self.name)}")["balances"]
+        shares: Mapping[str, str] = next((balance for balance in balances if balance["asset"] == stock), {})
+        borrowed = Decimal(shares.get("borrowed", 0))
+        quantity = Decimal(shares.get("free", 0)) + Decimal(shares.get("locked", 0)) - borrowed
+        if quantity == 0 or side == ("SHORT" if quantity > 0 else "LONG"):
+            return None
+        return {"symbol": stock, "quantity": quantity, "borrowed": borrowed}
 
     def set_position(
         self,

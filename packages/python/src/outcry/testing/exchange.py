@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from outcry.testing import report, waiting
 from outcry.testing.account import Account
-from outcry.testing.amounts import Number, text
+from outcry.testing.amounts import Number, positive, text
 from outcry.testing.bots import Bot
 from outcry.testing.connection import Connection, Refused, escaped
 from outcry.testing.faults import Fault, Hit, rule_of
@@ -32,8 +32,10 @@ T = TypeVar("T")
 class Exchange(Trader):
     """One test's handle on the exchange: its own account, and a counterparty account, `others`."""
 
-    def __init__(self, server: Running, name: str, funds: Mapping[str, Number], others: Account) -> None:
-        super().__init__(server, name, funds)
+    def __init__(
+        self, server: Running, name: str, funds: Mapping[str, Number], others: Account, *, short_sales: bool = False
+    ) -> None:
+        super().__init__(server, name, funds, short_sales=short_sales)
         self.others = others
         self._faults: list[Fault] = []
         self._bots: list[Bot] = []
@@ -260,6 +262,26 @@ class Exchange(Trader):
         for stock in stocks:
             self._put(f"instruments/{escaped(stock)}/phase", {"phase": "TRADING"})
 
+    def set_lending(self, symbol: str, *, borrow_fee: Number | None = None, borrowable: Number | None = None) -> None:
+        """Changes a stock's yearly fee for short positions, or the shares that all accounts together can borrow.
+
+        A `borrow_fee` of "0.05" is 5 %. `borrowable` may be "unlimited". Existing loans stay.
+        """
+        terms = {"borrowFee": borrow_fee, "borrowable": borrowable}
+        given = {name: text(value) for name, value in terms.items() if value is not None}
+        if not given:
+            raise TypeError("set_lending() changes nothing: pass borrow_fee or borrowable")
+        path = f"{self._instrument(symbol)}/lending"
+        self._change(path, given, self._admin("GET", path))
+
+    def recall(self, symbol: str, quantity: Number | None = None) -> None:
+        """Recalls shares that this account has borrowed, by default all.
+
+        Its sell orders of the stock expire, and a market order buys the shares in as soon as the book has asks.
+        """
+        part = {} if quantity is None else {"quantity": text(positive("the quantity", quantity))}
+        self._admin("POST", f"{self._instrument(symbol)}/recall", {"account": self.name, **part})
+
     def set_fees(self, maker: Number, taker: Number) -> None:
         """Changes this account's commission rates. "0.001" is 0.1 %."""
         self._put("fees", {"account": self.name, "maker": text(maker), "taker": text(taker)})
@@ -371,8 +393,17 @@ class Exchange(Trader):
         for bot in self._bots:
             bot.stop()
 
+    def _repay_debts(self) -> None:
+        """In a market that is kept, a loan would use up borrowable shares, and its buy-in would trade later."""
+        if not self.debts():
+            return
+        # Open orders hold borrowed shares, and return them when they end.
+        self.cancel()
+        for asset, amount in self.debts().items():
+            self.deposit(asset, amount)
+
     def close(self) -> None:
-        """Stops bots, removes fault rules, undoes changes of symbols, and cancels both accounts' open orders."""
+        """Stops bots, ends fault rules and loans, undoes changes of symbols, and cancels both accounts' orders."""
         __tracebackhide__ = True
         if self._is_closed:
             return
@@ -383,6 +414,7 @@ class Exchange(Trader):
             steps.callback(self.cancel)
             for path, fields in self._undo.items():
                 steps.callback(self._put, path, fields)
+            steps.callback(self._repay_debts)
             if self._lane:
                 steps.callback(self._lane.close)
             steps.callback(self._remove_faults)

@@ -28,7 +28,7 @@ def activity(exchange: Exchange) -> str:
 
 def failure(exchange: Exchange) -> str:
     """The same, with fault rules and orders."""
-    return _join(exchange, [_requests, _streams, _rejections, _faults, _orders, _bots])
+    return _join(exchange, [_requests, _streams, _rejections, _faults, _debts, _orders, _bots])
 
 
 def source_of(function: Callable[[], object]) -> str:
@@ -99,6 +99,11 @@ def _faults(exchange: Exchange) -> list[str]:
     for fault in exchange._faults:
         lines += _section(fault._describe(), [hit["summary"] for hit in fault.hits()]) or [fault._describe()]
     return lines
+
+
+def _debts(exchange: Exchange) -> list[str]:
+    debts = [f"{amount.normalize():f} {asset}" for asset, amount in exchange.debts().items()]
+    return [f"the account has borrowed {', '.join(debts)}"] if debts else []
 
 
 def _orders(exchange: Exchange) -> list[str]:

@@ -24,7 +24,8 @@ from outcry.testing.extras import Extras
 from outcry.testing.process import SETTINGS, Process
 
 COUNTERPARTY_BALANCE = 10_000_000_000
-STOCK_FUNDS = {"STK001": 1000, "STK002": 1000, "STK003": 1000, "USD": 1_000_000}
+STOCK_CASH = 1_000_000
+STOCK_SHARES = {"STK001": 1000, "STK002": 1000, "STK003": 1000}
 RECORDING_FUNDS = 10_000
 """In a recorded market, an account has this much of each quote asset by default, and nothing else."""
 
@@ -33,19 +34,20 @@ class Running:
     """A client for an exchange that is already running. It needs the admin API token.
 
     `lanes`: give each test a port of its own. That port is on the exchange's loopback interface, so leave this off
-    for a container or another machine.
+    for a container or another machine. `short_sales`: accounts may sell stocks short, and start with cash alone.
     """
 
     _extras = Extras()
 
-    def __init__(self, http: str, token: str, *, lanes: bool = False) -> None:
+    def __init__(self, http: str, token: str, *, lanes: bool = False, short_sales: bool = False) -> None:
         self._has_lanes = lanes
+        self._has_short_sales = short_sales
         self._exchanges: list[Exchange] = []
         self._market_number = 0
         self._known_instruments: list[dict[str, Any]] | None = None
         self._known_stocks: dict[str, str] | None = None
         self._partner: Account | None = None
-        self._funds: Mapping[str, Number] = FUNDS
+        self._funds: Mapping[str, Number] | None = None
         self._connect(http, token)
         self._open_market()
 
@@ -131,17 +133,20 @@ class Running:
         self._connection.close()
         self._clock_connection.close()
 
-    def account(self, funds: Mapping[str, Number] | None = None) -> Account:
-        """Creates an account with an API key."""
+    def account(self, funds: Mapping[str, Number] | None = None, *, short_sales: bool | None = None) -> Account:
+        """Creates an account with an API key. `short_sales` replaces the option of that name."""
+        may_sell_short = self._may_sell_short(short_sales)
         self._note_change()
-        return Account(self, self._name("test"), self._funds if funds is None else funds)
+        return Account(self, self._name("test"), self._opening_funds(funds, may_sell_short), short_sales=may_sell_short)
 
-    def exchange(self, funds: Mapping[str, Number] | None = None) -> Exchange:
+    def exchange(self, funds: Mapping[str, Number] | None = None, *, short_sales: bool | None = None) -> Exchange:
         """Creates an account, and returns the `Exchange` that a test uses it through."""
         release = self._acquire()
         try:
+            may_sell_short = self._may_sell_short(short_sales)
             self._note_change()
-            exchange = Exchange(self, self._name("test"), self._funds if funds is None else funds, self._others)
+            funds = self._opening_funds(funds, may_sell_short)
+            exchange = Exchange(self, self._name("test"), funds, self._others, short_sales=may_sell_short)
         except BaseException:
             release()
             raise
@@ -149,6 +154,32 @@ class Running:
         exchange._cleanup.callback(release)
         exchange._cleanup.callback(self._exchanges.remove, exchange)
         return exchange
+
+    def _may_sell_short(self, short_sales: bool | None) -> bool:
+        may_sell_short = self._has_short_sales if short_sales is None else short_sales
+        if not may_sell_short:
+            return False
+        # A recording's symbols are stocks only if the exchange was started with short sales.
+        traded = self._others._recorded_symbols() or self._stocks()
+        if not any(symbol in self._stocks() for symbol in traded):
+            raise ValueError(
+                "this market has no stock that can be sold short: start it with stocks=True and short_sales=True"
+            )
+        return True
+
+    def _opening_funds(self, funds: Mapping[str, Number] | None, may_sell_short: bool) -> Mapping[str, Number]:
+        chosen = self._funds if funds is None else funds
+        if chosen is not None:
+            return chosen
+        if not may_sell_short and not self._is_stock_exchange():
+            return FUNDS
+        stocks = self._stocks()
+        cash = dict.fromkeys(stocks.values(), STOCK_CASH)
+        shares = {stock: quantity for stock, quantity in STOCK_SHARES.items() if stock in stocks}
+        return cash if may_sell_short else {**shares, **cash}
+
+    def _is_stock_exchange(self) -> bool:
+        return 0 < len(self._stocks()) == len(self._instruments())
 
     def _program(self) -> str:
         return os.fspath(binary())
@@ -191,7 +222,8 @@ class Server(Running):
     `symbols`: as in `{"SOL/USDT": {"price": 150}}`. `fees`: as in `{"maker": 0, "taker": "0.002"}`.
     `rate_limits`: true for Binance's, or as in `{"weight_per_minute": 100}`. `funds`: the default balances of accounts.
     `tls`: also serve `https` and `wss`. `itch`: send the ITCH feed. `stocks`: list stocks in place of crypto pairs.
-    `symbols` then takes stocks too, as in `{"ACME": {"price": 150}}`.
+    `symbols` then takes stocks too, as in `{"ACME": {"price": 150}}`. `short_sales`: accounts may sell stocks short,
+    and start with cash alone.
 
     `market`: a recording to play, or `"generated"`. Its clock waits for `exchange.clock`, unless `speed` is given. The
     options after it are the flags of `outcry serve` with the same names.
@@ -202,6 +234,7 @@ class Server(Running):
         *,
         bots: bool = False,
         stocks: bool = False,
+        short_sales: bool = False,
         settings: Sequence[str] = (),
         program: str | os.PathLike[str] | None = None,
         symbols: venue.Symbols | None = None,
@@ -230,6 +263,8 @@ class Server(Running):
         hours: str | None = None,
         adjust: bool = False,
     ) -> None:
+        if short_sales and not stocks and config is None:
+            raise ValueError("only stocks can be sold short: also pass stocks=True")
         limits = rate_limits if isinstance(rate_limits, Mapping) else {}
         configuration = venue.configuration(
             symbols or {}, fees or {}, limits, has_stocks=stocks, has_bots=bots, is_generated=market == "generated"
@@ -242,6 +277,7 @@ class Server(Running):
         options = [word for setting in (*SETTINGS, *enforced, *settings) for word in ("--set", setting)]
         options += [] if bots else ["--no-bots"]
         options += ["--stocks"] if stocks else []
+        options += ["--short-sales"] if short_sales else []
         options += [] if config is None else ["--config", os.path.abspath(config)]
         playback = {"from": from_, "to": to, "symbol": symbol, "speed": speed, "latency": latency, "seed": seed}
         book = {"spread": spread, "slippage": slippage, "depth": depth}
@@ -253,22 +289,24 @@ class Server(Running):
         options += ["--futures"] if futures else []
         options += [] if mark is None else ["--mark", os.path.abspath(mark)]
         self._is_recorded = market is not None
+        self._has_stocks = stocks
         self._extras = Extras(tls=tls, itch=itch)
         self._recipe = (os.fspath(program or binary()), options, configuration, self._extras)
         self._is_shared, self._is_used, self._users = shared, False, 0
         self._process = Process(*self._recipe)
         try:
-            super().__init__(*self._process.start(0), lanes=True)
-            self._funds = self._default_funds(stocks) if funds is None else funds
+            super().__init__(*self._process.start(0), lanes=True, short_sales=short_sales)
+            self._funds = self._recording_funds() if funds is None and self._is_recorded else funds
         except BaseException:
             self._process.remove()
             self._extras.remove()
             raise
 
-    def _default_funds(self, has_stocks: bool) -> Mapping[str, Number]:
+    def _is_stock_exchange(self) -> bool:
+        return self._has_stocks
+
+    def _recording_funds(self) -> Mapping[str, Number]:
         """Holdings of the base asset would add their own profit to the bot's."""
-        if not self._is_recorded:
-            return STOCK_FUNDS if has_stocks else FUNDS
         recorded, symbols = self._others._recorded_symbols(), self._others._public("exchangeInfo")["symbols"]
         assets = [it["quoteAsset"] for it in symbols if it["symbol"] in recorded]
         assets += [it["wallet"] for symbol, it in self._contracts().items() if symbol in recorded]

@@ -33,6 +33,7 @@ _RATE_LIMITS = {
 VOLATILITY_AUCTION_SECONDS = 30
 _STOCK_CURRENCY = "USD"
 _STOCK_NAME = re.compile(r"[A-Z0-9.-]{1,14}")
+_LENDING_TERMS = ("borrow_fee", "borrowable")
 # The calendars of the demo's stocks: only a clock that can skip a night keeps the hours of New York.
 _AROUND_THE_CLOCK = {
     "23:59:57": "CLOSING_AUCTION", "23:59:59": "CLOSED", "00:00:00": "OPENING_AUCTION", "00:00:02": "TRADING",
@@ -92,7 +93,7 @@ def _stock(name: str, options: Mapping[str, Number], *, has_bots: bool, is_gener
             f"stock {name!r} needs a name of up to 14 capital letters, digits, `.` and `-`, and a price, "
             'as in {"ACME": {"price": 150}}'
         )
-    check_names(f"stock {name}", options, ["price", *FILTER_FIELDS])
+    check_names(f"stock {name}", options, ["price", *FILTER_FIELDS, *_LENDING_TERMS])
     given = _texts(options)
     tick = given.get("tick_size", "0.01")
     step = given.get("step_size", "1")
@@ -118,6 +119,7 @@ def _stock(name: str, options: Mapping[str, Number], *, has_bots: bool, is_gener
             "volatility_auction_s": VOLATILITY_AUCTION_SECONDS,
         },
         "calendar": _calendar(is_generated),
+        **{term: given[term] for term in _LENDING_TERMS if term in given},
     }
     if "min_notional" in given:
         fields["notional"] = _notional(given["min_notional"], 0)
