@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::command::OrderRequest;
+use protocol::command::{OrderRequest, account_permission};
 use protocol::event::{BookChanged, OrderFilled};
 use protocol::futures::{AlgoChanged, AlgoKind, AlgoStatus, OrderSource};
+use protocol::short_sales::BuyInSet;
 use protocol::{
     AccountId, AlgoId, Amount, AssetId, CloseReason, Event, InstrumentId, LevelQuantity, OrderId,
-    OrderStatus, Price, RejectReason, Side, Stamp, TransferDirection,
+    OrderStatus, Price, RejectReason, ShortSale, Side, Stamp, TransferDirection,
 };
 
 use crate::source_changes::SourceChanges;
@@ -46,7 +47,13 @@ pub struct EventTracker {
     stocks: BTreeSet<InstrumentId>,
     /// The quoted books and the balances that the current command has changed.
     changed_books: BTreeSet<InstrumentId>,
-    changed_balances: BTreeMap<AssetId, Amount>,
+    changed_balances: BTreeSet<AssetId>,
+    /// Free and locked together.
+    balances: BTreeMap<AssetId, Amount>,
+    debts: BTreeMap<AssetId, Amount>,
+    /// The latest order with a short mark and the latest buy-in. Both are announced before their acceptance.
+    marked_sale: Option<OrderId>,
+    buy_in: Option<BuyInSet>,
     /// The trigger prices of the account's open algo orders, without trailing stops.
     triggers: BTreeMap<AlgoId, Price>,
     /// The order that an algo order or a liquidation is about to place, and the trigger price.
@@ -69,7 +76,11 @@ impl EventTracker {
             quoted: BTreeMap::new(),
             stocks: BTreeSet::new(),
             changed_books: BTreeSet::new(),
-            changed_balances: BTreeMap::new(),
+            changed_balances: BTreeSet::new(),
+            balances: BTreeMap::new(),
+            debts: BTreeMap::new(),
+            marked_sale: None,
+            buy_in: None,
             triggers: BTreeMap::new(),
             triggered: None,
             waiting: WaitingOrders::default(),
@@ -95,6 +106,9 @@ impl EventTracker {
             }
             Event::AccountDefined(it) if it.name.as_str() == self.name => {
                 self.account = Some(it.account);
+                if it.permissions & account_permission::SHORT_SALES != 0 {
+                    self.tracker.allow_loans();
+                }
             }
             Event::MirrorSet(it) if it.account == AccountId::NONE => {
                 self.mirrors.remove(&it.instrument);
@@ -111,6 +125,9 @@ impl EventTracker {
             }
             Event::TradingCalendarSet(set) if set.calendar.has_sessions() => {
                 self.stocks.insert(set.instrument);
+            }
+            Event::TradingDaySet(set) if set.current().is_some() => {
+                self.tracker.define_trading_days(set.instrument);
             }
             // Before such a stock opens, its book has only local orders, which say nothing about its price.
             Event::SyntheticBookSet(set) if self.stocks.contains(&set.instrument) => {
@@ -139,7 +156,20 @@ impl EventTracker {
                 self.tracker.transfer(it.asset, if is_deposit { it.amount } else { -it.amount });
             }
             Event::BalanceChanged(it) if is_own(it.account) => {
-                self.changed_balances.insert(it.asset, it.free + it.locked);
+                self.balances.insert(it.asset, it.free + it.locked);
+                self.changed_balances.insert(it.asset);
+            }
+            Event::LoanChanged(loan) if is_own(loan.account) => {
+                self.debts.insert(loan.asset, loan.borrowed);
+                self.changed_balances.insert(loan.asset);
+            }
+            Event::BorrowFeeCharged(charged) if is_own(charged.account) => {
+                self.tracker.charge_borrow_fee(charged.instrument, charged.asset, charged.fee);
+            }
+            Event::MarginCalled(call) if is_own(call.account) => self.tracker.count_margin_call(),
+            Event::BuyInSet(buy_in) if is_own(buy_in.account) => self.buy_in = Some(*buy_in),
+            Event::OrderDetailsSet(set) if set.details.short_sale != ShortSale::None => {
+                self.marked_sale = Some(set.order);
             }
             Event::OrderAccepted(it) if is_own(it.request.account) => {
                 self.accept(it.order, &it.request, false);
@@ -150,6 +180,10 @@ impl EventTracker {
             Event::OrderActivated(it) => self.arrive(it.order, it.instrument, false),
             Event::OrderReplaced(it) => self.arrive(it.order, it.instrument, false),
             Event::OrderDetailsChanged(changed) => {
+                if is_own(changed.account) {
+                    let is_marked = changed.details.short_sale != ShortSale::None;
+                    self.tracker.mark_short_sale(changed.order, is_marked);
+                }
                 let open = self.orders.get_mut(&changed.order);
                 if let Some(open) = open.filter(|open| !open.stop_price.is_zero()) {
                     open.stop_price = changed.stop_price;
@@ -263,6 +297,10 @@ impl EventTracker {
         }
         self.tracker.start();
         self.sources.order_placed();
+        self.tracker.mark_short_sale(order, self.marked_sale == Some(order));
+        if let Some(buy_in) = self.buy_in.take_if(|buy_in| buy_in.order == order) {
+            self.tracker.count_buy_in(order, buy_in.cause);
+        }
         let stop_price = if trails { Price::ZERO } else { request.stop_price };
         let trigger = self.triggered.take().filter(|it| it.0 == order).map(|it| it.1);
         let expected = trigger.unwrap_or_else(|| self.tracker.last_price(request.instrument));
@@ -341,9 +379,11 @@ impl EventTracker {
             }
         }
         // Balances of a snapshot, and those that self-trade prevention or a wallet transfer moves, have no event
-        // that was booked above.
-        while let Some((asset, balance)) = self.changed_balances.pop_first() {
-            self.tracker.transfer(asset, balance - self.tracker.balance(asset));
+        // that was booked above. Neither has a debt that was set. Other loans change the balance and the debt alike.
+        while let Some(asset) = self.changed_balances.pop_first() {
+            let balance = self.balances.get(&asset).copied().unwrap_or_default();
+            let debt = self.debts.get(&asset).copied().unwrap_or_default();
+            self.tracker.transfer(asset, balance - debt - self.tracker.balance(asset));
         }
     }
 }

@@ -14,6 +14,8 @@ pub(crate) struct Growth {
     pub(crate) drawdown_max: Ratio,
     /// The account has had a value, so that ratios exist.
     pub(crate) is_defined: bool,
+    /// An account with loans can lose more than it has.
+    pub(crate) may_be_negative: bool,
 }
 
 impl Growth {
@@ -23,11 +25,17 @@ impl Growth {
         peak: NO_GROWTH,
         drawdown_max: Ratio(0),
         is_defined: false,
+        may_be_negative: false,
     };
 
     /// Continues from the value after a transfer.
     pub(crate) fn restart(&mut self, value: i128) {
-        self.at_transfer = (self.now, value);
+        // A growth below 0 stays, because a later gain would multiply the loss.
+        self.at_transfer = (self.now, if self.now < 0 { 0 } else { value });
+        // An account that begins in debt has no return.
+        if self.may_be_negative && value < 0 && self.now == NO_GROWTH {
+            self.is_defined = false;
+        }
     }
 
     pub(crate) fn total_return(&self) -> Ratio {
@@ -37,7 +45,9 @@ impl Growth {
     /// Returns the current drawdown.
     pub(crate) fn mark(&mut self, value: i128) -> Ratio {
         if let (growth, base @ 1..) = self.at_transfer {
-            (self.now, self.is_defined) = (mul_div(growth, value.max(0), base), true);
+            let counted = if self.may_be_negative { value } else { value.max(0) };
+            self.now = mul_div(growth, counted, base);
+            self.is_defined = true;
         }
         self.peak = self.peak.max(self.now);
         let drawdown = Ratio::of(self.peak - self.now, self.peak).unwrap_or_default();

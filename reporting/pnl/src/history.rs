@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use protocol::short_sales::BuyInCause;
 use protocol::{Amount, InstrumentId, OrderId, Price, Quantity, SECOND_NS, Side, Stamp};
 
 use crate::math::{Ratio, UNIT, mul_div};
@@ -61,6 +62,8 @@ pub struct FillRow {
     pub fee: Amount,
     pub slippage: Amount,
     pub wait: Option<Wait>,
+    /// Set if the exchange has placed its order.
+    pub buy_in: Option<BuyInCause>,
 }
 
 /// An order that sold something or closed a position, with its result. Amounts are in the quote asset of the report.
@@ -75,8 +78,10 @@ pub struct RoundTrip {
     pub quantity: Amount,
     pub cost: Amount,
     pub proceeds: Amount,
-    /// The fees of the purchase and of the sale.
+    /// The fees of the purchase and of the sale, and the borrow fees between them.
     pub fees: Amount,
+    /// It has bought back a short position of spot.
+    pub is_cover: bool,
 }
 
 impl RoundTrip {

@@ -24,7 +24,7 @@ impl Lot {
     }
 
     /// Removes up to this quantity, with its share of cost and fees.
-    fn take(&mut self, quantity: i128) -> Lot {
+    pub(crate) fn take(&mut self, quantity: i128) -> Lot {
         let quantity = quantity.min(self.quantity).max(0);
         let [cost, fees] = [self.cost, self.fees].map(|it| mul_div(it, quantity, self.quantity));
         self.add(Lot { quantity: -quantity, cost: -cost, fees: -fees });
@@ -32,8 +32,20 @@ impl Lot {
     }
 }
 
+/// From where on a holding that is spent becomes short.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shorting {
+    Never,
+    /// The account borrows what it lacks.
+    BeyondBalance,
+    /// For a sale with a short mark: deposited shares stand for borrowed ones.
+    BeyondPurchases,
+}
+
 /// A balance. Purchases are kept apart from deposits, so that large starting balances do not dilute the
 /// profit of a purchase and its sale.
+///
+/// **Invariants:** `bought` or `short` is empty.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Holding {
     pub(crate) bought: Lot,
@@ -43,6 +55,11 @@ pub(crate) struct Holding {
     pub(crate) is_open: bool,
     /// It costs what it was worth when it arrived.
     pub(crate) deposited: Lot,
+    /// What was sold or paid from a loan, or sold with a short mark. Its cost is what it has brought in, and its fees
+    /// include those of the loan.
+    pub(crate) short: Lot,
+    /// The mean time of the sales in `short`.
+    pub(crate) shorted_at: Stamp,
     /// The balance that the account would have without any trade.
     pub(crate) untraded: i128,
     /// It was deposited after the account's first order.
@@ -52,12 +69,44 @@ pub(crate) struct Holding {
 }
 
 impl Holding {
+    /// The balance less the debt.
     pub(crate) fn quantity(&self) -> i128 {
-        self.bought.quantity + self.deposited.quantity
+        self.bought.quantity + self.deposited.quantity - self.short.quantity
     }
 
     pub(crate) fn cost(&self) -> i128 {
-        self.bought.cost + self.deposited.cost
+        self.bought.cost + self.deposited.cost - self.short.cost
+    }
+
+    pub(crate) fn is_short(&self) -> bool {
+        self.short.quantity > 0
+    }
+
+    /// The part of a payment or a sale that makes the holding short, or shorter.
+    pub(crate) fn shorted_part(&self, quantity: i128, shorting: Shorting) -> i128 {
+        let owned = match shorting {
+            Shorting::Never => return 0,
+            Shorting::BeyondBalance => self.quantity(),
+            Shorting::BeyondPurchases => self.bought.quantity,
+        };
+        (quantity - owned.max(0)).max(0)
+    }
+
+    pub(crate) fn sell_short(&mut self, lot: Lot, time: Stamp) {
+        if lot.quantity > 0 {
+            self.shorted_at =
+                mean_time((self.shorted_at, self.short.quantity), (time, lot.quantity));
+            self.short.add(lot);
+        }
+    }
+
+    /// Adds a deposit, which first repays what is owed. Returns the profit that this realizes.
+    pub(crate) fn deposit(&mut self, mut lot: Lot) -> i128 {
+        let owed = self.short.quantity - self.deposited.quantity;
+        let covered = self.short.take(lot.quantity.min(owed));
+        let covering = lot.take(covered.quantity);
+        self.deposited.add(lot);
+        covered.cost - covering.cost
     }
 
     pub(crate) fn buy(&mut self, lot: Lot, time: Stamp) {

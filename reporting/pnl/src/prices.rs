@@ -12,6 +12,8 @@ pub(crate) struct Pair {
     pub(crate) symbol: String,
     pub(crate) base: AssetId,
     pub(crate) quote: AssetId,
+    /// It is named after its base asset, or has trading days.
+    pub(crate) is_stock: bool,
     /// Both are 0 until it has a price.
     pub(crate) first: Price,
     pub(crate) last: Price,
@@ -68,6 +70,12 @@ impl Prices {
             .iter()
             .find(|(_, asset)| asset.name == name && asset.route.is_some())
             .map(|(id, _)| *id)
+    }
+
+    /// The symbol of the stock whose shares this asset is.
+    pub(crate) fn stock_of(&self, shares: AssetId) -> Option<InstrumentId> {
+        let mut pairs = self.pairs.iter();
+        pairs.find(|(_, pair)| pair.base == shares && pair.is_stock).map(|(id, _)| *id)
     }
 
     fn route(&self, asset: AssetId) -> Option<Route> {

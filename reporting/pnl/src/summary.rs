@@ -11,6 +11,7 @@ use crate::futures::{FuturesSummary, TrackedPosition};
 use crate::history::History;
 use crate::math::{Ratio, UNIT, mul_div};
 use crate::prices::Pair;
+use crate::short_sales::ShortSalesSummary;
 use crate::size::Size;
 use crate::totals::Totals;
 use crate::tracker::Tracker;
@@ -32,7 +33,7 @@ pub struct RejectedOrders {
 /// An account's result. Amounts are in `quote`, and a ratio is `None` if its divisor is 0.
 ///
 /// `realized + unrealized - fees = profit = end_value - start_value - transfers`, exactly. For a futures wallet,
-/// the left side also has `funding - liquidation_fees + insurance_cover`.
+/// the left side also has `funding - liquidation_fees + insurance_cover`, and with short sales `- borrow_fees`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Summary {
     pub account: String,
@@ -66,12 +67,14 @@ pub struct Summary {
     pub slippage_rate: Option<Ratio>,
     /// The most frequent first.
     pub rejections: Vec<RejectedOrders>,
-    /// The symbols with fills.
+    /// The symbols with fills, and the stocks with a position from before.
     pub symbols: Vec<SymbolSummary>,
     /// Assets of the account that count as 0, because no trade connects them with `quote`.
     pub unpriced: Vec<String>,
     /// Present if `quote` is a futures wallet.
     pub futures: Option<FuturesSummary>,
+    /// Present if the account may sell short.
+    pub short_sales: Option<ShortSalesSummary>,
     /// The other futures wallets in which the account has had positions. The figures leave them out.
     pub other_wallets: Vec<String>,
 }
@@ -94,6 +97,8 @@ pub struct SymbolSummary {
     pub unrealized: Amount,
     pub fees: Amount,
     pub fills: u64,
+    /// `None` unless the account may sell short.
+    pub borrow_fees: Option<Amount>,
     /// Only contracts have these.
     pub position_side: Option<PositionSide>,
     pub funding: Amount,
@@ -171,28 +176,44 @@ impl Tracker {
             symbols: symbols.collect(),
             unpriced: unpriced.map(|(id, _)| self.prices.name(*id).to_owned()).collect(),
             futures: self.wallet.as_ref().map(|it| it.summary),
+            short_sales: self.short_sales_summary(Amount(all.borrow_fees)),
             other_wallets: Vec::new(),
         })
+    }
+
+    fn short_sales_summary(&self, borrow_fees: Amount) -> Option<ShortSalesSummary> {
+        let counts = self.short_sales.clone()?;
+        let held = self.holdings.iter().filter(|(_, holding)| holding.quantity() != 0);
+        let mut net_balances = Vec::from_iter(held.map(|(asset, holding)| {
+            (self.prices.name(*asset).to_owned(), Amount(holding.quantity()))
+        }));
+        // The cash comes first, because a long list is cut short.
+        net_balances.sort_by_key(|(asset, _)| *asset != self.prices.quote_name);
+        Some(ShortSalesSummary { borrow_fees, net_balances, ..counts })
     }
 
     fn of_symbol(&self, instrument: InstrumentId, totals: &Totals) -> Option<SymbolSummary> {
         let Pair { symbol, base, .. } = self.prices.pairs.get(&instrument)?;
         let holding = self.holdings.get(base).filter(|it| it.shown_under == Some(instrument));
-        let (bought, has_value) =
-            (holding.map(|it| it.bought).unwrap_or_default(), self.prices.has_value(*base));
-        let entry_price = Amount(mul_div(bought.cost, UNIT, bought.quantity));
+        let (lot, sign) = match holding {
+            Some(holding) if holding.is_short() => (holding.short, -1),
+            _ => (holding.map(|holding| holding.bought).unwrap_or_default(), 1),
+        };
+        let has_value = self.prices.has_value(*base);
+        let entry_price = Amount(mul_div(lot.cost, UNIT, lot.quantity));
         Some(SymbolSummary {
             instrument,
             symbol: symbol.clone(),
             source: None,
             size: self.sizes.size(instrument, self.now),
-            position: Amount(bought.quantity),
-            entry_price: (has_value && bought.quantity > 0).then_some(entry_price),
+            position: Amount(sign * lot.quantity),
+            entry_price: (has_value && lot.quantity > 0).then_some(entry_price),
             last_price: has_value.then(|| Amount(self.prices.value(*base, UNIT))),
             realized: Amount(totals.realized),
-            unrealized: Amount(self.prices.value(*base, bought.quantity) - bought.cost),
+            unrealized: Amount(sign * (self.prices.value(*base, lot.quantity) - lot.cost)),
             fees: Amount(totals.fees),
             fills: totals.fills,
+            borrow_fees: self.short_sales.is_some().then_some(Amount(totals.borrow_fees)),
             position_side: None,
             funding: Amount::ZERO,
         })
@@ -217,6 +238,7 @@ impl Tracker {
             unrealized: Amount(tracked.unrealized(mark)),
             fees: Amount(totals.fees),
             fills: totals.fills,
+            borrow_fees: None,
             position_side: Some(side),
             funding: *funding,
         })
@@ -267,7 +289,8 @@ impl Summary {
             ));
         }
         let futures = self.futures.unwrap_or_default();
-        let profit = self.realized + self.unrealized - self.fees + futures.funding
+        let profit = self.realized + self.unrealized - self.fees - self.borrow_fees()
+            + futures.funding
             - futures.liquidation_fees
             + futures.insurance_cover;
         (paid_in + profit != self.end_value).then(|| {
@@ -278,6 +301,10 @@ impl Summary {
                 self.end_value
             )
         })
+    }
+
+    pub fn borrow_fees(&self) -> Amount {
+        self.short_sales.as_ref().map_or(Amount::ZERO, |short_sales| short_sales.borrow_fees)
     }
 
     pub fn trading_profit(&self) -> Amount {
@@ -348,6 +375,14 @@ impl Summary {
             json["liquidationFees"] = it.liquidation_fees.to_string().into();
             json["insuranceCover"] = it.insurance_cover.to_string().into();
         }
+        if let Some(short_sales) = &self.short_sales {
+            json["borrowFees"] = short_sales.borrow_fees.to_string().into();
+            json["marginCalls"] = short_sales.margin_calls.into();
+            json["buyIns"] = short_sales.buy_ins.into();
+            let balances = short_sales.net_balances.iter();
+            json["netBalances"] =
+                balances.map(|(asset, net)| (asset.as_str(), net.to_string())).collect();
+        }
         if !self.other_wallets.is_empty() {
             json["otherWallets"] = json!(self.other_wallets);
         }
@@ -371,6 +406,9 @@ impl SymbolSummary {
         if let Some((share, hour)) = self.size.and_then(|size| size.share_max) {
             json["maxVolumeShare"] = share.to_string().into();
             json["maxVolumeShareTime"] = (hour.0 / MILLISECOND_NS).into();
+        }
+        if let Some(fees) = self.borrow_fees {
+            json["borrowFees"] = fees.to_string().into();
         }
         if let Some(side) = self.position_side {
             json["positionSide"] = side.as_str().into();

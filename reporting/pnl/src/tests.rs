@@ -8,14 +8,18 @@ use serde_json::{Value, json};
 
 use crate::{Fill, History, TooLarge, Tracker, default_quote};
 
-const ASSETS: [&str; 5] = ["USDT", "BTC", "ETH", "BNB", "XYZ"];
+const ASSETS: [&str; 7] = ["USDT", "BTC", "ETH", "BNB", "XYZ", "USDT.F", "ACME"];
 const SYMBOLS: [(&str, &str); 3] = [("BTC", "USDT"), ("ETH", "BTC"), ("BNB", "USDT")];
+const STOCK: InstrumentId = InstrumentId(5);
 
 fn asset(name: &str) -> AssetId {
     AssetId(ASSETS.iter().position(|it| *it == name).unwrap() as u32 + 1)
 }
 
 fn symbol(base: &str) -> InstrumentId {
+    if base == "ACME" {
+        return STOCK;
+    }
     InstrumentId(SYMBOLS.iter().position(|it| it.0 == base).unwrap() as u32 + 1)
 }
 
@@ -26,6 +30,7 @@ fn run(quote: &str, script: &str) -> Tracker {
     for (base, quote) in SYMBOLS {
         tracker.define_symbol(symbol(base), &format!("{base}{quote}"), asset(base), asset(quote));
     }
+    tracker.define_symbol(STOCK, "ACME", asset("ACME"), asset("USDT"));
     let amount = |text| Amount::parse(text).unwrap();
     for (line, number) in script.split("; ").zip(1..) {
         let (time, order) = (Stamp(number * SECOND_NS), OrderId(number));
@@ -33,11 +38,14 @@ fn run(quote: &str, script: &str) -> Tracker {
         match Vec::from_iter(line.split(' '))[..] {
             ["deposit", it, name] => tracker.transfer(asset(name), amount(it)),
             ["withdraw", it, name] => tracker.transfer(asset(name), -amount(it)),
+            ["loans"] => tracker.allow_loans(),
+            ["borrow-fee", fee] => tracker.charge_borrow_fee(STOCK, asset("USDT"), amount(fee)),
             ["price", base, it] => tracker.set_price(symbol(base), Price::parse(it).unwrap()),
             [side, quantity, base, price, fee, fee_asset] => {
                 let (instrument, price) = (symbol(base), Price::parse(price).unwrap());
                 let expected = tracker.last_price(instrument);
                 tracker.set_price(instrument, price);
+                tracker.mark_short_sale(order, side == "marked-sell");
                 tracker.fill(&Fill {
                     time,
                     instrument,
@@ -62,7 +70,8 @@ fn run(quote: &str, script: &str) -> Tracker {
 #[track_caller]
 fn check(quote: &str, script: &str, expected: &Value) {
     let summary = run(quote, script).summary("a", Vec::new()).unwrap();
-    assert_eq!(summary.realized + summary.unrealized - summary.fees, summary.profit);
+    let costs = summary.fees + summary.borrow_fees();
+    assert_eq!(summary.realized + summary.unrealized - costs, summary.profit);
     assert_eq!(summary.wrong_sum(), None);
     let json = summary.to_json();
     for (name, expected) in expected.as_object().unwrap() {
@@ -179,6 +188,73 @@ fn the_default_quote_asset_is_not_traded_itself() {
     assert_eq!(default_quote(&[("ETH", "BTC"), ("LTC", "BTC"), ("BTC", "USDT")]), Some("USDT"));
     assert_eq!(default_quote(&[("BTC", "EUR"), ("BTC", "USD")]), Some("EUR"));
     assert_eq!(default_quote(&[]), None);
+}
+
+#[test]
+fn short_positions_have_their_profit_and_close_as_trades() {
+    let cases = [
+        (
+            "sell 30 ACME 50 1 USDT; price ACME 45",
+            json!({
+                "trades": 0, "profit": "149", "unrealized": "150", "transfers": "0", "netBalances/USDT": "2499",
+                "netBalances/ACME": "-30", "symbols/0/position": "-30", "symbols/0/entryPrice": "50",
+            }),
+        ),
+        (
+            "sell 30 ACME 50 1 USDT; price ACME 60; borrow-fee 2; buy 30 ACME 45 1 USDT",
+            json!({
+                "trades": 1, "wins": 1, "profit": "146", "realized": "150", "borrowFees": "2", "fees": "2",
+                "maxDrawdown": "0.303", "symbols/0/position": "0", "symbols/0/borrowFees": "2",
+            }),
+        ),
+        // The borrow fee turns the gain into a loss.
+        (
+            "sell 10 ACME 50 0 USDT; borrow-fee 11; buy 10 ACME 49 0 USDT",
+            json!({"trades": 1, "wins": 0, "profit": "-1"}),
+        ),
+        // The position flips twice.
+        (
+            "buy 10 ACME 50 0 USDT; sell 30 ACME 55 0 USDT; buy 25 ACME 60 0 USDT",
+            json!({
+                "trades": 2, "wins": 1, "realized": "-50", "symbols/0/position": "5", "symbols/0/entryPrice": "60",
+            }),
+        ),
+        // The cover borrows cash, and the loss is more than the account had.
+        (
+            "sell 30 ACME 50 0 USDT; buy 30 ACME 100 3 USDT",
+            json!({
+                "endValue": "-503", "realized": "-1500", "unrealized": "0", "return": "-1.503",
+                "maxDrawdown": "1.503", "netBalances/USDT": "-503",
+            }),
+        ),
+        // A deposit repays the loan.
+        (
+            "sell 30 ACME 50 0 USDT; price ACME 40; deposit 40 ACME",
+            json!({"realized": "300", "transfers": "1600", "return": "0.3", "symbols/0/position": "0"}),
+        ),
+        // A debt that is set counts from the price of that moment.
+        (
+            "price ACME 50; withdraw 10 ACME; price ACME 40",
+            json!({"startValue": "500", "profit": "100", "symbols/0/position": "-10"}),
+        ),
+    ];
+    for (script, expected) in cases {
+        check("USDT", &format!("loans; deposit 1000 USDT; {script}"), &expected);
+    }
+}
+
+#[test]
+fn only_a_marked_sale_of_a_stock_makes_deposited_shares_a_short_position() {
+    let script = |sale: &str, base: &str| {
+        format!(
+            "deposit 1000 {base}; price {base} 40; {sale} 100 {base} 50 0 USDT; buy 100 {base} 45 0 USDT"
+        )
+    };
+    let closed = json!({"trades": 1, "wins": 1, "realized": "500", "symbols/0/position": "0"});
+    check("USDT", &script("marked-sell", "ACME"), &closed);
+    let bought = json!({"realized": "1000", "symbols/0/position": "100"});
+    check("USDT", &script("sell", "ACME"), &bought);
+    check("USDT", &script("marked-sell", "BTC"), &bought);
 }
 
 /// A tracker with the contract 4, whose wallet is the asset 6.

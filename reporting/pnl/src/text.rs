@@ -93,6 +93,9 @@ impl Summary {
             change("Unrealized", self.unrealized),
             change("Fees", -self.fees),
         ]);
+        if let Some(short_sales) = &self.short_sales {
+            money.push(change("Borrow fees", -short_sales.borrow_fees));
+        }
         if let Some(it) = &self.futures {
             money.push(change("Funding", it.funding));
             money.push(change("Liquidation fees", -it.liquidation_fees));
@@ -128,6 +131,10 @@ impl Summary {
             ("Share of volume", percent(Some(share)), format!("at most, in {symbol}"))
         }));
         trading.extend(self.futures.map(|it| plain("Liquidations", grouped(it.liquidations))));
+        if let Some(short_sales) = &self.short_sales {
+            trading.push(plain("Margin calls", grouped(short_sales.margin_calls)));
+            trading.push(plain("Buy-ins", grouped(short_sales.buy_ins)));
+        }
         // It comes last, because the reasons are printed below it.
         trading.push(plain("Rejected orders", grouped(self.rejected_orders())));
         [result, money, trading]
@@ -172,7 +179,7 @@ impl Summary {
         for (it, entry) in open.take(LINES_MAX) {
             let (position, entry) = (exact(it.position.abs()), self.price(entry));
             let (what, verb) = match (it.position_side, it.position.0 > 0) {
-                (None, _) => ("held:", "bought"),
+                (None, true) => ("held:", "bought"),
                 (_, true) => ("open: long", "bought"),
                 (_, false) => ("open: short", "sold"),
             };
@@ -181,7 +188,19 @@ impl Summary {
                 it.symbol, self.quote
             ));
         }
+        lines.extend(self.net_balances_line());
         lines
+    }
+
+    fn net_balances_line(&self) -> Option<String> {
+        let balances = &self.short_sales.as_ref()?.net_balances;
+        let shown = balances.iter().take(LINES_MAX);
+        let mut texts =
+            Vec::from_iter(shown.map(|(asset, net)| format!("{} {asset}", exact(*net))));
+        if balances.len() > LINES_MAX {
+            texts.push(format!("and {} more", balances.len() - LINES_MAX));
+        }
+        (!texts.is_empty()).then(|| format!("Balances less debts: {}", texts.join("; ")))
     }
 
     /// An average price, with about six significant digits.

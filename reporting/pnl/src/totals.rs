@@ -6,6 +6,7 @@ pub(crate) struct Totals {
     pub(crate) fills: u64,
     pub(crate) realized: i128,
     pub(crate) fees: i128,
+    pub(crate) borrow_fees: i128,
     pub(crate) turnover: i128,
     pub(crate) maker_turnover: i128,
     pub(crate) slippage: i128,
@@ -19,6 +20,7 @@ impl Totals {
             fills: self.fills,
             realized: convert(self.realized),
             fees: convert(self.fees),
+            borrow_fees: convert(self.borrow_fees),
             turnover: convert(self.turnover),
             maker_turnover: convert(self.maker_turnover),
             slippage: convert(self.slippage),
@@ -30,6 +32,7 @@ impl Totals {
         self.fills += other.fills;
         self.realized += other.realized;
         self.fees += other.fees;
+        self.borrow_fees += other.borrow_fees;
         self.turnover += other.turnover;
         self.maker_turnover += other.maker_turnover;
         self.slippage += other.slippage;

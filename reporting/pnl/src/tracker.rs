@@ -1,16 +1,18 @@
 //! The accounting: prices, transfers and fills go in, in the order in which they happened.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::futures::{PositionCause, PositionChanged, PositionSide};
+use protocol::short_sales::BuyInCause;
 use protocol::{Amount, AssetId, InstrumentId, OrderId, Price, Quantity, Side, Stamp, notional};
 
 use crate::futures::Wallet;
 use crate::growth::Growth;
 use crate::history::{EquityPoint, FillRow, History, RoundTrip};
-use crate::ledger::{Holding, Lot};
+use crate::ledger::{Holding, Lot, Shorting};
 use crate::math::{LIMIT, mul_div};
 use crate::prices::{Pair, Prices};
+use crate::short_sales::ShortSalesSummary;
 use crate::size::{SizeTracker, SizedFill};
 use crate::totals::Totals;
 use crate::waiting::Wait;
@@ -52,8 +54,8 @@ impl Fill {
 /// The profit and loss of one account. If the quote asset is a futures wallet, it covers that wallet and its
 /// contracts. Otherwise it covers spot, and ignores all contracts and wallets.
 ///
-/// **Invariants:** the costs of all holdings add up to `start_value + transfers + realized - fees`. Each amount
-/// is rounded once and then enters both sides, so this holds exactly.
+/// **Invariants:** the costs of all holdings add up to `start_value + transfers + realized - fees`, less the borrow
+/// fees. Each amount is rounded once and then enters both sides, so this holds exactly.
 #[derive(Debug, Clone)]
 pub struct Tracker {
     pub(crate) prices: Prices,
@@ -68,7 +70,7 @@ pub struct Tracker {
     /// What `start_value + transfers` should be: the value of all that was paid in, at its first price if it had none
     /// yet. `None` after a fill that was paid in an asset without a value.
     pub(crate) funds_value: Option<i128>,
-    /// The gains of what was withdrawn.
+    /// The gains of what was withdrawn, and of debts that a deposit has repaid.
     pub(crate) realized_by_withdrawals: i128,
     pub(crate) growth: Growth,
     pub(crate) sizes: SizeTracker,
@@ -84,6 +86,11 @@ pub struct Tracker {
     contracts: BTreeMap<InstrumentId, AssetId>,
     /// It takes the place of `holdings` and `symbols` if the quote asset is a futures wallet.
     pub(crate) wallet: Option<Wallet>,
+    /// Set if the account may borrow. Only its counts are kept up to date.
+    pub(crate) short_sales: Option<ShortSalesSummary>,
+    /// The open orders that have a short mark, and those that are buy-ins.
+    marked_sales: BTreeSet<OrderId>,
+    buy_ins: BTreeMap<OrderId, BuyInCause>,
 }
 
 impl Tracker {
@@ -110,6 +117,9 @@ impl Tracker {
             history,
             contracts: BTreeMap::new(),
             wallet: None,
+            short_sales: None,
+            marked_sales: BTreeSet::new(),
+            buy_ins: BTreeMap::new(),
         }
     }
 
@@ -124,8 +134,22 @@ impl Tracker {
     }
 
     pub fn define_symbol(&mut self, id: InstrumentId, symbol: &str, base: AssetId, quote: AssetId) {
-        let (symbol, first, last) = (symbol.to_owned(), Price::ZERO, Price::ZERO);
-        self.prices.pairs.entry(id).or_insert(Pair { symbol, base, quote, first, last });
+        let is_stock = symbol == self.prices.name(base);
+        self.prices.pairs.entry(id).or_insert(Pair {
+            symbol: symbol.to_owned(),
+            base,
+            quote,
+            is_stock,
+            first: Price::ZERO,
+            last: Price::ZERO,
+        });
+    }
+
+    /// Declares that a symbol has trading days, which makes it a stock even if it is named like a pair.
+    pub fn define_trading_days(&mut self, id: InstrumentId) {
+        if let Some(pair) = self.prices.pairs.get_mut(&id) {
+            pair.is_stock = true;
+        }
     }
 
     /// Declares a symbol to be a contract. Its wallet must have been defined as an asset.
@@ -140,6 +164,14 @@ impl Tracker {
         (self.prices, self.contracts, self.now) = (old.prices, old.contracts, old.now);
         self.sizes = old.sizes.restarted();
         self.wallet = Some(Wallet { asset: wallet, ..Wallet::default() });
+    }
+
+    /// Declares that the account borrows what it lacks. A loan needs no booking: holdings are balances less debts.
+    pub fn allow_loans(&mut self) {
+        if self.wallet.is_none() {
+            self.short_sales.get_or_insert_default();
+            self.growth.may_be_negative = true;
+        }
     }
 
     /// Whether the figures cover this symbol.
@@ -177,7 +209,40 @@ impl Tracker {
         for (asset, holding) in &mut self.holdings {
             holding.is_late = self.prices.value(*asset, holding.quantity()) == 0;
         }
+        if self.short_sales.is_some() {
+            self.carry_long_positions();
+        }
         self.start();
+    }
+
+    /// A short seller's shares are a position from the period before, as its debts are.
+    fn carry_long_positions(&mut self) {
+        for shares in Vec::from_iter(self.holdings.keys().copied()) {
+            let holding = self.holdings.entry(shares).or_default();
+            let is_long = holding.quantity() > 0 && !holding.is_short();
+            if is_long && self.prices.stock_of(shares).is_some() {
+                let carried = std::mem::take(&mut holding.deposited);
+                holding.buy(carried, self.now);
+                self.show_position(shares);
+            }
+        }
+    }
+
+    /// Declares that the balance is what remains after short sales of this quantity, which are still open.
+    pub fn carry_short_position(&mut self, shares: AssetId, Amount(quantity): Amount) {
+        let lot = Lot { quantity, cost: self.prices.value(shares, quantity), fees: 0 };
+        let holding = self.holdings.entry(shares).or_default();
+        holding.deposited.add(lot);
+        holding.sell_short(lot, self.now);
+        self.show_position(shares);
+    }
+
+    /// Lists a stock among the symbols, even if it has no fills.
+    fn show_position(&mut self, shares: AssetId) {
+        if let Some(stock) = self.prices.stock_of(shares) {
+            self.holdings.entry(shares).or_default().shown_under.get_or_insert(stock);
+            self.symbols.entry(stock).or_default();
+        }
     }
 
     /// Forgets all figures. What the account holds now is its start value, at the current prices.
@@ -190,11 +255,20 @@ impl Tracker {
         self.sizes = old.sizes.restarted();
         self.now = old.now;
         self.from = Some(old.now);
+        self.marked_sales = old.marked_sales;
+        self.buy_ins = old.buy_ins;
+        if old.short_sales.is_some() {
+            self.allow_loans();
+        }
         for (asset, holding) in old.holdings {
             let quantity = holding.quantity();
+            // For a debt it is negative, until the short position is added.
             let deposited = Lot { quantity, cost: self.prices.value(asset, quantity), fees: 0 };
             self.holdings
                 .insert(asset, Holding { deposited, untraded: quantity, ..Holding::default() });
+            if holding.is_short() {
+                self.carry_short_position(asset, Amount(holding.short.quantity));
+            }
         }
         self.wallet = old.wallet.map(|wallet| wallet.restarted(&self.prices));
         self.pay_in(self.value());
@@ -207,10 +281,10 @@ impl Tracker {
 
     /// Whether it has a position, or has bought something that it has not sold again.
     pub(crate) fn is_in_market(&self) -> bool {
-        let is_bought = |(asset, holding): (&AssetId, &Holding)| {
-            holding.is_open && !self.prices.is_quote(*asset)
+        let is_open = |(asset, holding): (&AssetId, &Holding)| {
+            (holding.is_open || holding.is_short()) && !self.prices.is_quote(*asset)
         };
-        self.has_positions() || self.holdings.iter().any(is_bought)
+        self.has_positions() || self.holdings.iter().any(is_open)
     }
 
     /// The price of the last trade. A contract without trades has its mark price.
@@ -238,7 +312,9 @@ impl Tracker {
             self.funds_value = self.funds_value.map(|sum| sum + of_funds);
             let of_bought = self.prices.value(asset, holding.bought.quantity);
             holding.bought.cost += of_bought;
-            holding.deposited.cost += value - of_bought;
+            let of_short = self.prices.value(asset, holding.short.quantity);
+            holding.short.cost += of_short;
+            holding.deposited.cost += value - of_bought + of_short;
             *(if holding.is_late { &mut self.transfers } else { &mut self.start_value }) += value;
             *arrived.get_or_insert(0) += value;
         }
@@ -294,6 +370,71 @@ impl Tracker {
         }
     }
 
+    /// Sets whether a sell order has a short mark.
+    pub fn mark_short_sale(&mut self, order: OrderId, is_marked: bool) {
+        if is_marked {
+            self.marked_sales.insert(order);
+        } else {
+            self.marked_sales.remove(&order);
+        }
+    }
+
+    /// Counts an order with which the exchange buys back the account's short position.
+    pub fn count_buy_in(&mut self, order: OrderId, cause: BuyInCause) {
+        if let Some(counts) = &mut self.short_sales {
+            counts.buy_ins += 1;
+            self.buy_ins.insert(order, cause);
+        }
+    }
+
+    pub fn count_margin_call(&mut self) {
+        if let Some(counts) = &mut self.short_sales {
+            counts.margin_calls += 1;
+        }
+    }
+
+    /// Books the fee for a short position. It also counts against the trade that closes the position.
+    pub fn charge_borrow_fee(&mut self, stock: InstrumentId, asset: AssetId, Amount(fee): Amount) {
+        let Some(&Pair { base: shares, .. }) = self.prices.pairs.get(&stock) else { return };
+        if self.is_too_large || !self.covers(stock) {
+            return;
+        }
+        self.start();
+        if !self.prices.has_value(asset) {
+            self.funds_value = None;
+        }
+        let borrow_fees = self.prices.value(asset, fee);
+        let realized = self.pay(asset, fee, borrow_fees, Holding::spend);
+        let holding = self.holdings.entry(shares).or_default();
+        if holding.is_short() {
+            holding.short.fees += borrow_fees;
+        }
+        let totals = Totals { realized, borrow_fees, ..Totals::default() };
+        self.symbols.entry(stock).or_default().add(&totals);
+        self.mark();
+    }
+
+    fn shorting(&self) -> Shorting {
+        if self.short_sales.is_some() { Shorting::BeyondBalance } else { Shorting::Never }
+    }
+
+    /// Removes a quantity that is worth `value`, and owes what is lacking. Returns the profit that this realizes.
+    fn pay(
+        &mut self,
+        asset: AssetId,
+        quantity: i128,
+        value: i128,
+        remove: fn(&mut Holding, i128) -> Lot,
+    ) -> i128 {
+        let shorting = self.shorting();
+        let holding = self.holdings.entry(asset).or_default();
+        let mut paid = Lot { quantity, cost: value, fees: 0 };
+        let owed = paid.take(holding.shorted_part(quantity, shorting));
+        let removed = remove(holding, paid.quantity);
+        holding.sell_short(owed, self.now);
+        paid.cost - removed.cost
+    }
+
     pub(crate) fn balance(&self, asset: AssetId) -> Amount {
         let held = || self.holdings.get(&asset).map_or(0, Holding::quantity);
         Amount(self.wallet.as_ref().map_or_else(held, |it| it.balance))
@@ -314,12 +455,17 @@ impl Tracker {
         let holding = self.holdings.entry(asset).or_default();
         let before = holding.quantity();
         let value = self.prices.value(asset, before + quantity) - self.prices.value(asset, before);
-        match quantity > 0 {
-            true => holding.deposited.add(Lot { quantity, cost: value, fees: 0 }),
-            false => self.realized_by_withdrawals -= value + holding.withdraw(-quantity).cost,
-        }
         holding.untraded += quantity;
         holding.is_late |= self.has_started && before == 0;
+        let realized = if quantity > 0 {
+            holding.deposit(Lot { quantity, cost: value, fees: 0 })
+        } else {
+            self.pay(asset, -quantity, -value, Holding::withdraw)
+        };
+        self.realized_by_withdrawals += realized;
+        if self.short_sales.is_some() && before + quantity < 0 {
+            self.show_position(asset);
+        }
         self.pay_in(value);
     }
 
@@ -371,15 +517,23 @@ impl Tracker {
         let side = effect.map_or(PositionSide::Both, |it| it.position_side);
         wallet.positions.entry((fill.instrument, side)).or_default().totals.add(&totals);
         if let Some(closed) = effect.map(|it| it.closed).filter(|it| !it.quantity.is_zero()) {
-            let trip = self.selling.entry(fill.order).or_default();
-            (trip.time, trip.instrument, trip.order) = (fill.time, fill.instrument, fill.order);
-            trip.opened = trip.opened.or(closed.opened);
-            trip.quantity += closed.quantity;
-            trip.cost += closed.cost;
-            trip.proceeds += closed.proceeds;
-            trip.fees += closed.fees;
+            self.add_to_trip(fill, closed);
         }
         self.list(fill, &Totals { fees: fill.commission.0, ..totals });
+    }
+
+    /// Adds what a fill has closed to the round trip of its order.
+    fn add_to_trip(&mut self, fill: &Fill, closed: RoundTrip) {
+        let trip = self.selling.entry(fill.order).or_default();
+        trip.time = fill.time;
+        trip.instrument = fill.instrument;
+        trip.order = fill.order;
+        trip.opened = trip.opened.or(closed.opened);
+        trip.quantity += closed.quantity;
+        trip.cost += closed.cost;
+        trip.proceeds += closed.proceeds;
+        trip.fees += closed.fees;
+        trip.is_cover |= closed.is_cover;
     }
 
     /// Moves the assets of a fill, both of which are worth `value`, and pays its commission.
@@ -390,33 +544,77 @@ impl Tracker {
         value: i128,
         is_sale: bool,
     ) -> Totals {
-        let spent = self.holdings.entry(given.0).or_default();
-        let opened = spent.is_open.then_some(spent.bought_at);
-        let sold = spent.sell(given.1);
-        let (commission, mut realized) = (fill.commission.0, value - sold.cost);
-        let mut lot = Lot { quantity: received.1, cost: value, fees: 0 };
-        let fees;
-        if fill.commission_asset == received.0 && received.1 > 0 {
-            fees = mul_div(value, commission, received.1);
-            (lot.quantity, lot.cost) = (lot.quantity - commission, lot.cost - fees);
+        let is_marked = is_sale
+            && fill.side == Side::Sell
+            && self.marked_sales.contains(&fill.order)
+            && self.prices.pairs.get(&fill.instrument).is_some_and(|pair| pair.is_stock);
+        let shorting = if is_marked { Shorting::BeyondPurchases } else { self.shorting() };
+        let commission = fill.commission.0;
+        let is_deducted = fill.commission_asset == received.0 && received.1 > 0;
+        let mut outgoing = Lot { quantity: given.1, cost: value, fees: 0 };
+        let mut incoming = Lot { quantity: received.1, cost: value, fees: 0 };
+        let fees = if is_deducted {
+            mul_div(value, commission, received.1)
         } else {
-            fees = self.prices.value(fill.commission_asset, commission);
-            let paid = self.holdings.entry(fill.commission_asset).or_default().spend(commission);
-            realized += fees - paid.cost;
-        }
+            self.prices.value(fill.commission_asset, commission)
+        };
         if is_sale {
-            let trip = self.selling.entry(fill.order).or_default();
-            (trip.time, trip.instrument, trip.order) = (fill.time, fill.instrument, fill.order);
-            trip.opened = trip.opened.or(opened);
-            trip.quantity.0 += given.1;
-            trip.cost.0 += sold.cost;
-            trip.proceeds.0 += value;
-            trip.fees.0 += sold.fees + fees;
+            outgoing.fees = fees;
         } else {
-            lot.fees = fees;
+            incoming.fees = fees;
         }
-        self.holdings.entry(received.0).or_default().buy(lot, fill.time);
+        let sale = self.give(given.0, outgoing, shorting, fill.time);
+        let mut realized = 0;
+        if is_deducted {
+            incoming.quantity -= commission;
+            incoming.cost -= fees;
+        } else {
+            realized += self.pay(fill.commission_asset, commission, fees, Holding::spend);
+        }
+        let cover = self.receive(received.0, incoming, fill.time);
+        for closed in sale.iter().chain(&cover) {
+            realized += (closed.proceeds - closed.cost).0;
+        }
+        // The other side of the fill is the money that pays for the trade.
+        if let Some(closed) = if is_sale { sale } else { cover } {
+            self.add_to_trip(fill, closed);
+        }
         Totals { realized, fees, ..fill.totals(value) }
+    }
+
+    /// Removes a lot that a fill gives away. Returns what that closes, unless all of it is a short sale.
+    fn give(
+        &mut self,
+        asset: AssetId,
+        mut lot: Lot,
+        shorting: Shorting,
+        time: Stamp,
+    ) -> Option<RoundTrip> {
+        let holding = self.holdings.entry(asset).or_default();
+        let opened = holding.is_open.then_some(holding.bought_at);
+        let shorted = lot.take(holding.shorted_part(lot.quantity, shorting));
+        let sold = holding.sell(lot.quantity);
+        holding.sell_short(shorted, time);
+        if shorted.quantity > 0 && lot.quantity == 0 {
+            return None;
+        }
+        Some(round_trip(opened, lot.quantity, sold, lot))
+    }
+
+    /// Adds a lot that a fill brings. Returns the part of a short position that it closes.
+    fn receive(&mut self, asset: AssetId, mut lot: Lot, time: Stamp) -> Option<RoundTrip> {
+        let holding = self.holdings.entry(asset).or_default();
+        let covered = holding.short.take(lot.quantity);
+        if covered.quantity == 0 {
+            holding.buy(lot, time);
+            return None;
+        }
+        let covering = lot.take(covered.quantity);
+        if lot.quantity > 0 {
+            holding.buy(lot, time);
+        }
+        let trip = round_trip(Some(holding.shorted_at), covered.quantity, covering, covered);
+        Some(RoundTrip { is_cover: true, ..trip })
     }
 
     fn list(&mut self, fill: &Fill, totals: &Totals) {
@@ -438,6 +636,7 @@ impl Tracker {
             commission_asset: self.prices.name(fill.commission_asset).to_owned(),
             value: Amount(totals.turnover),
             wait: fill.wait,
+            buy_in: self.buy_ins.get(&order).copied(),
             fee: Amount(totals.fees),
             slippage: Amount(totals.slippage),
         });
@@ -445,6 +644,8 @@ impl Tracker {
 
     /// Records that an order gets no more fills.
     pub fn close_order(&mut self, order: OrderId) {
+        self.marked_sales.remove(&order);
+        self.buy_ins.remove(&order);
         let Some(trip) = self.selling.remove(&order) else { return };
         self.round_trips += 1;
         self.wins += u64::from(trip.profit() > Amount::ZERO);
@@ -500,6 +701,7 @@ impl Tracker {
         let mut largest = [0; 2];
         for (&asset, holding) in &self.holdings {
             let value = self.prices.value(asset, holding.quantity());
+            let value = if holding.is_short() { value.abs() } else { value };
             // An asset that is converted twice counts twice.
             for _ in 0..self.prices.conversions(asset).min(2) {
                 largest = [largest[0].max(value), largest[1].max(largest[0].min(value))];
@@ -511,11 +713,22 @@ impl Tracker {
     fn record_value(&mut self) {
         self.awaits_valuation = false;
         let value = self.value();
-        self.is_too_large |= value >= LIMIT;
+        self.is_too_large |= value.abs() >= LIMIT;
         let drawdown = self.growth.mark(value);
         if let Some(history) = self.history.as_mut().filter(|_| self.from.is_some()) {
             let (time, total_return) = (self.now, self.growth.total_return());
             history.add_equity(EquityPoint { time, value: Amount(value), total_return, drawdown });
         }
+    }
+}
+
+fn round_trip(opened: Option<Stamp>, quantity: i128, purchase: Lot, sale: Lot) -> RoundTrip {
+    RoundTrip {
+        opened,
+        quantity: Amount(quantity),
+        cost: Amount(purchase.cost),
+        proceeds: Amount(sale.cost),
+        fees: Amount(purchase.fees + sale.fees),
+        ..RoundTrip::default()
     }
 }

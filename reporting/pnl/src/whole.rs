@@ -191,6 +191,7 @@ impl WholeTracker {
     fn measure(&mut self) {
         let mut arrived = 0;
         self.value = 0;
+        self.growth.may_be_negative = self.spot().short_sales.is_some();
         for index in 0..self.parts.len() {
             let part = &self.parts[index];
             let Some(conversion) = self.conversion(part) else { continue };
@@ -282,6 +283,7 @@ impl WholeTracker {
             symbols: Vec::new(),
             unpriced: Vec::new(),
             futures: None,
+            short_sales: None,
             other_wallets: Vec::new(),
             ..main.clone()
         };
@@ -324,6 +326,11 @@ fn add_part(total: &mut Summary, part: &Summary, conversion: Conversion<'_>) {
         sum.insurance_cover += cover;
         sum.liquidations += futures.liquidations;
         explained += funding - fees + cover;
+    }
+    // Only spot has them, and it counts in the currency of the total.
+    if let Some(short_sales) = &part.short_sales {
+        explained -= short_sales.borrow_fees;
+        total.short_sales = Some(short_sales.clone());
     }
     total.unrealized -= explained;
     total.holdings_profit -= convert(part.trading_profit());

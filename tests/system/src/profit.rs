@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use pnl::{EventTracker, Tracker};
+use protocol::short_sales::LoanCause;
 use protocol::{AccountId, AssetId, Event, InstrumentId, SCALE, StpMode, TransferDirection};
 use random_log::{RandomLog, Shape};
 
@@ -16,7 +17,9 @@ struct Valuation {
     pairs: BTreeMap<InstrumentId, (AssetId, AssetId)>,
     /// For each base asset, its quote asset and its last price.
     prices: BTreeMap<AssetId, (AssetId, i128)>,
+    /// Less the debts.
     balances: BTreeMap<(AccountId, AssetId), i128>,
+    debts: BTreeMap<(AccountId, AssetId), i128>,
     /// The value of all that has come in or gone out other than by trading.
     paid_in: BTreeMap<AccountId, i128>,
     /// Self-trade prevention has moved assets of these accounts.
@@ -48,6 +51,12 @@ impl Valuation {
         }
     }
 
+    fn pay_in(&mut self, account: AccountId, asset: AssetId, quantity: i128) {
+        let before = self.balances.get(&(account, asset)).copied().unwrap_or(0);
+        let [before, after] = [before, before + quantity].map(|sum| self.value(asset, sum));
+        *self.paid_in.entry(account).or_default() += after.unwrap_or(0) - before.unwrap_or(0);
+    }
+
     fn apply(&mut self, event: &Event) {
         match event {
             Event::AssetDefined(it) if it.name.as_str() == "USDT" => self.usdt = it.asset,
@@ -61,15 +70,19 @@ impl Valuation {
                 it.each().for_each(|(_, it)| self.set_price(it.instrument, it.price.0))
             }
             Event::BalanceChanged(it) if it.account != AccountId::VENUE => {
-                self.balances.insert((it.account, it.asset), (it.free + it.locked).0);
+                let debt = self.debts.get(&(it.account, it.asset)).copied().unwrap_or(0);
+                self.balances.insert((it.account, it.asset), (it.free + it.locked).0 - debt);
+            }
+            Event::LoanChanged(loan) => {
+                if loan.cause == LoanCause::Set {
+                    self.pay_in(loan.account, loan.asset, -loan.change.0);
+                }
+                self.debts.insert((loan.account, loan.asset), loan.borrowed.0);
+                *self.balances.entry((loan.account, loan.asset)).or_default() -= loan.change.0;
             }
             Event::TransferExecuted(it) => {
-                let before = self.balances.get(&(it.account, it.asset)).copied().unwrap_or(0);
                 let sign = if it.direction == TransferDirection::Deposit { 1 } else { -1 };
-                let [before, after] =
-                    [before, before + sign * it.amount.0].map(|sum| self.value(it.asset, sum));
-                *self.paid_in.entry(it.account).or_default() +=
-                    after.unwrap_or(0) - before.unwrap_or(0);
+                self.pay_in(it.account, it.asset, sign * it.amount.0);
             }
             Event::MatchPrevented(it) if it.mode == StpMode::Transfer => {
                 self.has_moved.extend([it.maker_account, it.taker_account]);
@@ -84,12 +97,13 @@ impl Valuation {
     }
 }
 
-/// Returns the numbers of fills that were checked in full, of fees in BNB, and of accounts with transfers.
-fn check(seed: u64, log: RandomLog) -> [u64; 3] {
+/// Returns the numbers of fills that were checked in full, of fees in BNB, of accounts with transfers, of those
+/// with borrow fees, and of buy-ins.
+fn check(seed: u64, log: RandomLog) -> [u64; 5] {
     let names = Vec::from_iter((1..=ACCOUNTS).map(|it| format!("member{it}")));
     let mut trackers =
         Vec::from_iter(names.iter().map(|it| EventTracker::new(it, Tracker::new("USDT", None))));
-    let (mut valuation, mut counts) = (Valuation::default(), [0; 3]);
+    let (mut valuation, mut counts) = (Valuation::default(), [0; 5]);
     log.play(6_000, |sequence, stamp, events| {
         // A mirror without trades would be valued at the middle of its book.
         for event in events.iter().filter(|it| !matches!(it, Event::MirrorSet(_))) {
@@ -99,11 +113,13 @@ fn check(seed: u64, log: RandomLog) -> [u64; 3] {
         if sequence.0 % 500 != 0 {
             return;
         }
-        counts = [0, valuation.fees_in_bnb, 0];
+        counts = [0, valuation.fees_in_bnb, 0, 0, 0];
         for (name, tracker) in names.iter().zip(&mut trackers) {
             let (it, account) = (tracker.summary(Vec::new()).unwrap(), valuation.names[name]);
-            let (profit, at) =
-                (it.realized + it.unrealized - it.fees, format!("seed {seed}, {name}, {sequence}"));
+            let (profit, at) = (
+                it.realized + it.unrealized - it.fees - it.borrow_fees(),
+                format!("seed {seed}, {name}, {sequence}"),
+            );
             assert_eq!(it.end_value.0, valuation.total(account), "{at}");
             assert_eq!(it.wrong_sum(), None, "{at}");
             assert_eq!(
@@ -119,6 +135,8 @@ fn check(seed: u64, log: RandomLog) -> [u64; 3] {
                 );
                 counts[0] += it.fills;
                 counts[2] += u64::from(!it.transfers.is_zero());
+                counts[3] += u64::from(!it.borrow_fees().is_zero());
+                counts[4] += it.short_sales.map_or(0, |short_sales| short_sales.buy_ins);
             }
         }
     });
@@ -128,11 +146,22 @@ fn check(seed: u64, log: RandomLog) -> [u64; 3] {
 #[test]
 fn realized_and_unrealized_profit_less_fees_is_the_change_in_value() {
     let shape = Shape { accounts: ACCOUNTS, open_orders: 200, ..Shape::default() };
-    let (first, mut sums) = (test_support::seed(), [0; 3]);
+    let (first, mut sums) = (test_support::seed(), [0; 5]);
     for seed in (0..6).map(|it| first.wrapping_add(it)) {
         for log in [RandomLog::new(seed, shape), RandomLog::extended(seed, shape)] {
             sums.iter_mut().zip(check(seed, log)).for_each(|(sum, count)| *sum += count);
         }
     }
     assert!(sums[0] > 5_000 && sums[1] > 0 && sums[2] > 0, "{sums:?}");
+}
+
+#[test]
+fn loans_change_no_wealth_and_their_fees_are_part_of_the_profit() {
+    let shape = Shape { accounts: ACCOUNTS, instruments: 4, open_orders: 100, ..Shape::default() };
+    let mut sums = [0; 5];
+    for seed in 0..24 {
+        let counts = check(seed, RandomLog::short_sales(seed, shape));
+        sums.iter_mut().zip(counts).for_each(|(sum, count)| *sum += count);
+    }
+    assert!(sums[0] > 1_000 && sums[3] > 0 && sums[4] > 0, "{sums:?}");
 }

@@ -685,6 +685,13 @@
         liquidations: { type: integer, description: Only a futures wallet has this and the fields around it }
         liquidationFees: { $ref: "#/components/schemas/Decimal" }
         insuranceCover: { $ref: "#/components/schemas/Decimal" }
+        borrowFees: { $ref: "#/components/schemas/Decimal" }
+        marginCalls: { type: integer, description: Only an account with short sales has this and the fields around it }
+        buyIns: { type: integer }
+        netBalances:
+          type: object
+          description: The balance less the debt, by asset
+          additionalProperties: { $ref: "#/components/schemas/Decimal" }
         otherWallets: { type: array, items: { type: string }, description: Futures wallets that are left out }
     SymbolPerformance:
       type: object
@@ -700,6 +707,7 @@
         realized: { $ref: "#/components/schemas/Decimal" }
         unrealized: { $ref: "#/components/schemas/Decimal" }
         fees: { $ref: "#/components/schemas/Decimal" }
+        borrowFees: { $ref: "#/components/schemas/Decimal" }
         fills: { type: integer }
         maxVolumeShare: { $ref: "#/components/schemas/Decimal" }
         maxVolumeShareTime: { $ref: "#/components/schemas/Time" }
