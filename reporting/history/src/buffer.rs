@@ -12,6 +12,7 @@ use protocol::event::{
 };
 use protocol::futures::{FundsMoved, PositionCause, PositionChanged};
 use protocol::rules::DISCOUNT_ASSET;
+use protocol::short_sales::LoanCause;
 use protocol::{
     AccountId, Amount, AssetId, DAY_NS, Event, InstrumentId, OrderId, OrderListId, RejectReason,
     Side, Stamp, TransferDirection, notional,
@@ -24,6 +25,7 @@ use crate::rows::{
     Cause, CommandDetails, CommandPosition, Day, Entry, Execution, FuturesDay, Instrument, List,
     Money, Rejection,
 };
+use crate::short_sales::ShortSaleRows;
 use crate::trading_days::TradingDays;
 
 /// The intervals that have candles.
@@ -51,6 +53,7 @@ pub(crate) struct TableBuffer {
     pub(crate) prevented: Vec<(MatchPrevented, CommandPosition)>,
     pub(crate) amendments: Vec<(OrderAmended, CommandPosition)>,
     pub(crate) futures: FuturesRows,
+    pub(crate) short_sales: ShortSaleRows,
     pub(crate) trading_days: TradingDays,
     /// Those of the order whose acceptance comes next.
     next_details: Option<Box<OrderDetails>>,
@@ -62,6 +65,8 @@ pub(crate) struct TableBuffer {
     cause: Option<Cause>,
     lines: u32,
     traded: Amount,
+    /// The cause of the next balance change alone, which may come amid the events of an order.
+    next_cause: Option<Cause>,
     /// The entries of futures wallets in `ledger` whose cause the next change of a position tells.
     unattributed: Vec<usize>,
 }
@@ -86,6 +91,7 @@ impl TableBuffer {
             + self.prevented.len()
             + self.amendments.len()
             + self.futures.len()
+            + self.short_sales.len()
             + self.trading_days.rows.changed_len()
     }
 
@@ -96,15 +102,18 @@ impl TableBuffer {
         match event {
             Event::BookChanged(_) => {}
             Event::CommandBegan(_) => {
+                self.short_sales.begin_command(self.stamp);
                 (self.stamp, self.cause, self.lines) = (stamp, None, 0);
                 self.futures.lines = 0;
                 self.unattributed.clear();
             }
             Event::BalanceChanged(event) => self.balance_changed(event, at),
             Event::OrderAccepted(event) => {
-                self.accepted(Order::of(event.order, &event.request, stamp));
+                self.accepted(Order::of(event.order, &event.request, stamp), at);
             }
-            Event::OrderAcceptedWithTerms(event) => self.accepted(Order::with_terms(event, stamp)),
+            Event::OrderAcceptedWithTerms(event) => {
+                self.accepted(Order::with_terms(event, stamp), at)
+            }
             Event::Trade(event) => self.trade(event, at),
             Event::SourceTraded(event) => {
                 event
@@ -170,7 +179,10 @@ impl TableBuffer {
                     .filter(|_| midnight.0 / DAY_NS == stamp.0 / DAY_NS);
                 self.trading_days.set(event, candle, stamp);
             }
-            Event::TradingDayEnded(event) => self.trading_days.end(event, stamp),
+            Event::TradingDayEnded(event) => {
+                self.trading_days.end(event, stamp);
+                self.short_sales.end_trading_day(event.prices.date);
+            }
             Event::TransferExecuted(event) => self.transferred(event, at),
             Event::CommandRefused(event) => {
                 let (part, reason, details) = (event.part, event.reason, CommandDetails::default());
@@ -182,8 +194,27 @@ impl TableBuffer {
                 self.define(event, stamp);
                 self.futures.fold(event, at);
                 self.pay_futures(event, at);
+                self.short_sales.fold(event, at);
+                self.pay_loans(event, at);
             }
         }
+    }
+
+    /// Keeps the ledger for loans and their fees. The exchange is the lender.
+    fn pay_loans(&mut self, event: &Event, at: CommandPosition) {
+        let (cause, asset, received) = match event {
+            Event::LoanChanged(loan) => match loan.cause {
+                LoanCause::Borrowed => (Cause::Loan, loan.asset, -loan.change),
+                LoanCause::Repaid => (Cause::Repayment, loan.asset, -loan.change),
+                LoanCause::Set => return,
+            },
+            Event::BorrowFeeCharged(charged) => {
+                (Cause::BorrowFee(charged.instrument), charged.asset, charged.fee)
+            }
+            _ => return,
+        };
+        self.next_cause = Some(cause);
+        self.exchange_receives(received, asset, cause, at);
     }
 
     /// Keeps the ledger and the day's totals for the events of futures.
@@ -287,7 +318,9 @@ impl TableBuffer {
         }
     }
 
-    fn accepted(&mut self, mut order: Order) {
+    fn accepted(&mut self, mut order: Order, at: CommandPosition) {
+        let date = self.trading_days.date_of(order.instrument, at.stamp);
+        self.short_sales.accept(&order, at, date);
         order.contract = self.futures.take_terms(order.instrument);
         order.details = self.next_details.take();
         self.cause = Some(Cause::Order(order.instrument, order.id));
@@ -411,7 +444,7 @@ impl TableBuffer {
         *updated = at.stamp;
         if before != after {
             let change = free + locked - before.free - before.locked;
-            let cause = self.cause.unwrap_or(Cause::Opening);
+            let cause = self.next_cause.take().or(self.cause).unwrap_or(Cause::Opening);
             let is_transfer =
                 matches!(cause, Cause::Deposit | Cause::Withdrawal | Cause::WalletTransfer);
             if self.futures.is_wallet(asset) && !is_transfer {
@@ -438,6 +471,7 @@ impl TableBuffer {
         let opened = &self.opened;
         self.orders.mark_written(|_, order| order.is_open());
         self.futures.mark_written();
+        self.short_sales.mark_written();
         self.lists.mark_written(|_, list| !list.is_done);
         self.balances.mark_written(|_, _| true);
         self.instruments.mark_written(|_, _| true);

@@ -17,6 +17,7 @@ mod rejected;
 mod row_cache;
 mod rows;
 mod save;
+mod short_sales;
 pub mod sqlite;
 pub mod tables;
 mod target;

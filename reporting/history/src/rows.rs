@@ -155,6 +155,9 @@ pub(crate) enum Cause {
     Funding(InstrumentId),
     Insurance(InstrumentId),
     Margin(InstrumentId),
+    Loan,
+    Repayment,
+    BorrowFee(InstrumentId),
 }
 
 impl Cause {
@@ -173,12 +176,20 @@ impl Cause {
             Cause::Funding(_) => "funding",
             Cause::Insurance(_) => "insurance",
             Cause::Margin(_) => "margin",
+            Cause::Loan => "loan",
+            Cause::Repayment => "repayment",
+            Cause::BorrowFee(_) => "borrow fee",
         }
     }
 
     const fn instrument(self) -> Option<InstrumentId> {
         match self {
-            Cause::Opening | Cause::Deposit | Cause::Withdrawal | Cause::WalletTransfer => None,
+            Cause::Opening
+            | Cause::Deposit
+            | Cause::Withdrawal
+            | Cause::WalletTransfer
+            | Cause::Loan
+            | Cause::Repayment => None,
             Cause::Trade(instrument, _)
             | Cause::Commission(instrument, _)
             | Cause::Prevented(instrument)
@@ -187,6 +198,7 @@ impl Cause {
             | Cause::Funding(instrument)
             | Cause::Insurance(instrument)
             | Cause::Margin(instrument)
+            | Cause::BorrowFee(instrument)
             | Cause::Close(instrument, _) => Some(instrument),
         }
     }
@@ -553,7 +565,7 @@ pub(crate) fn account<'a>(
     it: &'a AccountDefined,
     created: Stamp,
     updated: Stamp,
-) -> [Value<'a>; 8] {
+) -> [Value<'a>; 9] {
     let may = |permission: u8| Value::Flag(it.permissions & permission != 0);
     [
         (&it.name).into(),
@@ -564,5 +576,6 @@ pub(crate) fn account<'a>(
         may(account_permission::WITHDRAW),
         created.into(),
         updated.into(),
+        may(account_permission::SHORT_SALES),
     ]
 }

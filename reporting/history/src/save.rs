@@ -69,6 +69,7 @@ pub(crate) fn write(
     write_changed(buffer, database)?;
     write_new(buffer, database)?;
     buffer.futures.write(&buffer.names, database)?;
+    buffer.short_sales.write(&buffer.names, database)?;
     buffer.trading_days.write(&buffer.names, database)?;
     let (log_id, hash) = (format!("{:032x}", to.log_id), format!("{:016x}", to.hash));
     database.write(&PROGRESS, &mut |put| {
@@ -244,6 +245,9 @@ fn load_names(buffer: &mut TableBuffer, database: &mut dyn Database) -> Result<(
             ("may_withdraw", account_permission::WITHDRAW),
         ] {
             permissions |= if row.flag(column)? { permission } else { 0 };
+        }
+        if row.flag("may_sell_short") == Some(true) {
+            permissions |= account_permission::SHORT_SALES;
         }
         let created = Stamp(row.integer("created")?);
         let updated = Stamp(row.integer("updated")?);

@@ -6,14 +6,16 @@
 
 mod definition;
 mod futures;
+mod short_sales;
 
 use definition::{ACCOUNT, SEQUENCE, SYMBOL, amount, flag, integer, number, text, time};
 pub use definition::{Column, Index, Kind, Table};
 pub use futures::*;
+pub use short_sales::*;
 
 /// The version of these definitions. A new version may add tables, and nullable columns at the end of
 /// a table; `crate::migrate` derives the migration from their field `since`.
-pub const SCHEMA_VERSION: u32 = 4;
+pub const SCHEMA_VERSION: u32 = 5;
 
 /// The name under which the tables know the exchange's own account: it collects commissions, is the other
 /// side of deposits and withdrawals, and so makes every asset's changes sum to zero.
@@ -39,6 +41,11 @@ pub const TABLES: &[&Table] = &[
     &ORDER_LISTS,
     &PREVENTED_MATCHES,
     &AMENDMENTS,
+    &LOANS,
+    &LOAN_CHANGES,
+    &BORROW_FEES,
+    &MARGIN_CALLS,
+    &BUY_INS,
     &POSITIONS,
     &POSITION_CHANGES,
     &FUNDING,
@@ -191,7 +198,7 @@ pub const LEDGER: Table = Table {
         text(
             "cause",
             "deposit, withdrawal; trade, commission, prevented match; order, close: what an order holds; \
-             opening: what there was before the first command; for futures: wallet transfer, realized profit, \
+             opening: what there was before the first command; loan, repayment, borrow fee; for futures: wallet transfer, realized profit, \
              commission, funding, insurance, and margin, which moves between free and locked",
         ),
         amount("change", "of free and locked together"),
@@ -487,6 +494,7 @@ pub const ACCOUNTS: Table = Table {
         flag("may_withdraw", "may withdraw"),
         time("created", "when it was opened"),
         time("updated", "when its settings changed last"),
+        flag("may_sell_short", "may borrow shares").added_in(5),
     ],
     key: &["account"],
     is_append_only: false,

@@ -20,7 +20,7 @@ use serde_json::Value;
 use story::{SlotTracker, Step, StoryParser};
 
 /// A log that is being written through a node, with its events.
-struct Writer {
+pub(crate) struct Writer {
     folder: tempfile::TempDir,
     node: Node,
     clock: VirtualClock,
@@ -28,12 +28,12 @@ struct Writer {
     slots: SlotTracker,
     now: Stamp,
     language: StoryParser,
-    events: Vec<Event>,
+    pub(crate) events: Vec<Event>,
 }
 
 impl Writer {
     /// An empty log.
-    fn new() -> Writer {
+    pub(crate) fn new() -> Writer {
         let folder = tempfile::tempdir().unwrap();
         let first = Step::new(command::Tick { envelope: NOBODY });
         let (beginning, _) = slots().resolve(&first);
@@ -64,7 +64,7 @@ impl Writer {
         writer
     }
 
-    fn step(&mut self, step: &Step) -> usize {
+    pub(crate) fn step(&mut self, step: &Step) -> usize {
         let (stamp, command) = self.slots.resolve(step);
         let passed = stamp.0 - self.now.0;
         self.now = stamp;
@@ -96,7 +96,7 @@ impl Writer {
         self.node.apply.snapshot().unwrap();
     }
 
-    fn finish(mut self) -> Log {
+    pub(crate) fn finish(mut self) -> Log {
         self.node.drain().unwrap();
         drop(self.ring);
         self.node.close().unwrap();
@@ -107,9 +107,9 @@ impl Writer {
 const NOBODY: Envelope = Envelope::INTERNAL;
 
 /// A finished log and its events.
-struct Log {
+pub(crate) struct Log {
     _folder: tempfile::TempDir,
-    data: PathBuf,
+    pub(crate) data: PathBuf,
     events: Vec<Event>,
 }
 

@@ -12,6 +12,8 @@ use serde_json::{Value as Json, json};
 
 use super::cell::OneLine;
 use super::error::Error;
+use super::money::{money, plain};
+use super::short_sales::ShortSalesOfDay;
 use crate::database::Database;
 use crate::rows::FuturesDay;
 use crate::save;
@@ -34,6 +36,7 @@ pub struct DailyReport {
     accounts: Vec<Activity>,
     /// Reasons, the most frequent first.
     rejections: Vec<(String, u64)>,
+    short_sales: ShortSalesOfDay,
     /// The other accounts are left out.
     is_of_account: bool,
 }
@@ -91,6 +94,7 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
         page.rejections.push((row.text("reason")?.to_owned(), row.integer("count")?));
         Some(())
     })?;
+    page.short_sales = ShortSalesOfDay::read(database, &of_day)?;
     let trading_days = trading_days(database, day)?;
     let symbols: BTreeSet<&str> = page.accounts.iter().map(|it| it.symbol.as_str()).collect();
     database.read(&INSTRUMENTS, "", &mut |row| {
@@ -268,6 +272,7 @@ impl DailyReport {
         self.accounts.retain(|it| it.account == account);
         self.instruments.retain(|symbol, _| self.accounts.iter().any(|it| it.symbol == *symbol));
         self.rejections.clear();
+        self.short_sales.keep_account(account);
         self.is_of_account = true;
         !self.accounts.is_empty()
     }
@@ -315,9 +320,15 @@ impl DailyReport {
         };
         writeln!(out, "{}{kind}, as far as command {}", self.day, grouped(self.sequence))?;
         if self.accounts.is_empty() && self.rejections.is_empty() {
-            let text =
-                if self.is_of_account { "The account had no orders." } else { "Nothing happened." };
-            return writeln!(out, "\n{text}");
+            let text = if self.is_of_account {
+                "The account had no orders."
+            } else if self.short_sales.is_empty() {
+                "Nothing happened."
+            } else {
+                "There were no orders."
+            };
+            writeln!(out, "\n{text}")?;
+            return self.short_sales.write(SHOWN_MAX, out);
         }
         let active = BTreeSet::from_iter(self.accounts.iter().map(|activity| &activity.symbol));
         for (symbol, traded) in
@@ -346,6 +357,7 @@ impl DailyReport {
         if let Some(more) = self.accounts.len().checked_sub(SHOWN_MAX).filter(|more| *more > 0) {
             writeln!(out, "\n{} more accounts and symbols: --json has all", grouped(more as u64))?;
         }
+        self.short_sales.write(SHOWN_MAX, out)?;
         if !self.rejections.is_empty() {
             writeln!(out, "\nRejected")?;
         }
@@ -449,45 +461,14 @@ impl DailyReport {
         let rejections = self.rejections.iter();
         let rejections =
             rejections.map(|(reason, count)| json!({"reason": reason, "count": count}));
-        json!({
+        let mut json = json!({
             "day": self.day,
             "sequence": self.sequence,
             "symbols": instruments.collect::<Vec<_>>(),
             "accounts": accounts.collect::<Vec<_>>(),
             "rejections": rejections.collect::<Vec<_>>(),
-        })
-    }
-}
-
-/// An amount without trailing zeros.
-fn plain(amount: Amount) -> String {
-    let text = Amount(amount.0.abs()).to_string();
-    let sign = if amount.0 < 0 { "-" } else { "" };
-    let (integer, fraction) = text.split_once('.').unwrap_or((&text, ""));
-    match fraction.trim_end_matches('0') {
-        "" => format!("{sign}{}", grouped(integer)),
-        fraction => format!("{sign}{}.{fraction}", grouped(integer)),
-    }
-}
-
-fn money(amount: Amount, asset: &str) -> String {
-    format!("{} {}", plain(amount), OneLine(asset))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn money_is_grouped_and_ends_without_zeros() {
-        for (units, expected) in [
-            (0, "0"),
-            (123_456_789_000_000_000, "1,234,567,890"),
-            (150_000_000, "1.5"),
-            (-99_999_999_950_000_000, "-999,999,999.5"),
-            (1, "0.00000001"),
-        ] {
-            assert_eq!(plain(Amount(units)), expected);
-        }
+        });
+        self.short_sales.add_to_json(&mut json);
+        json
     }
 }

@@ -9,9 +9,11 @@ pub mod export;
 mod file;
 pub mod history;
 mod iso8601;
+mod money;
 pub mod output;
 mod performance;
 mod postgres_query;
+mod short_sales;
 mod sqlite_query;
 #[cfg(test)]
 mod tests;

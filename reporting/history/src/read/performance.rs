@@ -6,18 +6,23 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
 use pnl::{Fill, MIRROR_ACCOUNT, RejectedOrders, Summary, Tracker};
+use protocol::date::day_text;
 use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
 use protocol::{
     AccountId, Amount, AssetId, DAY_NS, InstrumentId, OrderId, Price, Quantity, Side, Stamp,
 };
 
 use super::error::Error;
+use super::short_sales::{BorrowFee, ShortSalesOfDay};
 use crate::database::Database;
 use crate::tables::*;
 use crate::value::{Row, quoted};
 
 /// The number of trades of a symbol that are read at once.
 const TRADES_PER_READ: u64 = 4_096;
+
+/// The schema version since which orders have their short marks.
+const SHORT_MARKS_SINCE: u64 = 4;
 
 struct Symbol {
     id: InstrumentId,
@@ -40,11 +45,14 @@ struct Trade {
     sequence: u64,
 }
 
+/// A change of the account's wealth that no fill has caused.
 struct Transfer {
     sequence: u64,
     time: Stamp,
     asset: AssetId,
     amount: Amount,
+    /// Set if it is no transfer, but the borrow fee for this stock.
+    borrowed: Option<InstrumentId>,
 }
 
 /// What moves the equity of a futures wallet.
@@ -61,6 +69,8 @@ type WalletSteps = Vec<(Stamp, u64, WalletStep)>;
 
 struct Day<'a> {
     database: &'a mut dyn Database,
+    /// As in 2026-12-18.
+    date: String,
     start: u64,
     end: u64,
     /// The conditions for the account's rows, and for those of the day among them.
@@ -81,26 +91,31 @@ pub(crate) fn read(
     let Range { start, end } = super::account_day::span(database, day, &of_account)?;
     let of_day = format!("{of_account} AND time_ns >= {start} AND time_ns < {end}");
     let (assets, tracker) = (BTreeMap::new(), Tracker::new(quote, None));
-    let mut day = Day { database, start, end, of_account, of_day, assets, tracker };
+    let mut day =
+        Day { database, date: day_text(day), start, end, of_account, of_day, assets, tracker };
     day.tracker.advance(Stamp(start));
     let mut symbols = day.define_symbols()?;
     let is_wallet = day.define_contracts(&symbols, quote)?;
-    let (fills, transfers) = (day.fills(&symbols)?, day.transfers()?);
+    let fills = day.fills(&symbols)?;
+    let mut transfers = day.transfers()?;
     symbols.retain(|it| day.tracker.covers(it.id));
     let mut steps = Vec::new();
     for contract in symbols.iter().filter(|_| is_wallet) {
         day.open_positions(contract)?;
         day.wallet_steps(contract, &mut steps)?;
     }
-    let balances = day.opening_balances()?;
+    let mut balances = day.opening_balances()?;
     if is_wallet {
-        day.open_balances(&balances);
+        day.open_balances(&balances, &[]);
         day.replay_wallet(steps, fills, transfers);
     } else {
+        let debts = day.open_loans(&mut balances)?;
+        day.add_loan_steps(&symbols, &mut transfers)?;
+        let marked = day.marked_sales(&symbols, &debts)?;
         let held = balances.keys().copied().collect();
         let trades = day.open_prices(needed(symbols, held, day.assets.get(quote)))?;
         // After the prices, so that the day begins at the value with which the day before has ended.
-        day.open_balances(&balances);
+        day.open_balances(&balances, &marked);
         day.replay(trades, fills, transfers)?;
     }
     let rejections = day.rejections(is_wallet)?;
@@ -325,9 +340,149 @@ impl Day<'_> {
                 time: Stamp(row.integer("time")?),
                 asset: *assets.get(row.text("asset")?)?,
                 amount: row.amount("change")?,
+                borrowed: None,
             })
         });
         rows.map(VecDeque::from)
+    }
+
+    /// Subtracts the debts from the opening balances. Returns the assets that the account has ever owed.
+    fn open_loans(
+        &mut self,
+        balances: &mut BTreeMap<AssetId, Option<Amount>>,
+    ) -> Result<BTreeSet<AssetId>, Error> {
+        let of_account = self.of_account.clone();
+        let assets = self.assets.clone();
+        let start = self.start;
+        let owed =
+            self.rows(&LOANS, &of_account, |row| assets.get_key_value(row.text("asset")?))?;
+        let permissions =
+            self.rows(&ACCOUNTS, &of_account, |row| Some(row.flag("may_sell_short")))?;
+        if !owed.is_empty() || permissions.contains(&Some(true)) {
+            self.tracker.allow_loans();
+        }
+        for &(name, asset) in &owed {
+            let only = format!(
+                "{of_account} AND asset = {} AND time_ns < {start} ORDER BY sequence DESC, line DESC LIMIT 1",
+                quoted(name)
+            );
+            let balance = balances.entry(*asset).or_default();
+            for debt in self.rows(&LOAN_CHANGES, &only, |row| row.amount("borrowed"))? {
+                *balance.get_or_insert_default() -= debt;
+            }
+        }
+        // A fee belongs to its date, but that of a day in UTC is charged just after midnight.
+        let date = &self.date;
+        let late = format!("{of_account} AND day < '{date}' AND time_ns >= {start}");
+        let early = format!("{of_account} AND day >= '{date}' AND time_ns < {start}");
+        for (only, sign) in [(late, -1), (early, 1)] {
+            for BorrowFee { asset, fee, .. } in self.rows(&BORROW_FEES, &only, BorrowFee::read)? {
+                let Some(asset) = assets.get(&asset) else { continue };
+                *balances.entry(*asset).or_default().get_or_insert_default() +=
+                    Amount(sign * fee.0);
+            }
+        }
+        Ok(owed.into_iter().map(|(_, asset)| *asset).collect())
+    }
+
+    /// Adds the day's borrow fees and the debts that were set, and counts its margin calls and buy-ins.
+    fn add_loan_steps(
+        &mut self,
+        symbols: &[Symbol],
+        transfers: &mut VecDeque<Transfer>,
+    ) -> Result<(), Error> {
+        let only = format!("{} AND day = '{}'", self.of_account, self.date);
+        let ShortSalesOfDay { fees, margin_calls, buy_ins } =
+            ShortSalesOfDay::read(self.database, &only)?;
+        margin_calls.iter().for_each(|_| self.tracker.count_margin_call());
+        buy_ins.iter().for_each(|buy_in| self.tracker.count_buy_in(buy_in.order, buy_in.cause));
+        for fee in fees {
+            let Some(stock) = symbols.iter().find(|stock| stock.name == fee.symbol) else {
+                continue;
+            };
+            transfers.push_front(Transfer {
+                // It comes after the closing auction of its command, and before the next command.
+                sequence: fee.sequence.saturating_add(1),
+                time: fee.time.min(Stamp(self.end.saturating_sub(1))),
+                asset: stock.quote,
+                amount: fee.fee,
+                borrowed: Some(stock.id),
+            });
+        }
+        let only = format!("{} AND cause = 'SET'", self.of_day);
+        let assets = self.assets.clone();
+        transfers.extend(self.rows(&LOAN_CHANGES, &only, |row| {
+            Some(Transfer {
+                sequence: row.integer("sequence")?,
+                time: Stamp(row.integer("time")?),
+                asset: *assets.get(row.text("asset")?)?,
+                amount: -row.amount("change")?,
+                borrowed: None,
+            })
+        })?);
+        transfers.make_contiguous().sort_by_key(|transfer| transfer.sequence);
+        Ok(())
+    }
+
+    /// Tells the tracker which orders have a short mark. Returns the shares that such orders have sold from deposits
+    /// before the day, and that are not bought back yet.
+    fn marked_sales(
+        &mut self,
+        symbols: &[Symbol],
+        ever_owed: &BTreeSet<AssetId>,
+    ) -> Result<Vec<(AssetId, Amount)>, Error> {
+        let versions = self.rows(&PROGRESS, "", |row| row.integer("schema_version"))?;
+        if versions.first().is_none_or(|version| *version < SHORT_MARKS_SINCE) {
+            return Ok(Vec::new());
+        }
+        let mut carried = Vec::new();
+        for stock in symbols {
+            let only = format!("symbol = {} ORDER BY day LIMIT 1", quoted(&stock.name));
+            if !self.rows(&TRADING_DAYS, &only, |_| Some(()))?.is_empty() {
+                self.tracker.define_trading_days(stock.id);
+            } else if self.assets.get(&stock.name) != Some(&stock.base) {
+                continue;
+            }
+            let own = format!("{} AND symbol = {}", self.of_account, quoted(&stock.name));
+            let only = format!("{own} AND short_sale IS NOT NULL");
+            let marked = self.rows(&ORDERS, &only, |row| row.integer("order_id").map(OrderId))?;
+            marked.iter().for_each(|order| self.tracker.mark_short_sale(*order, true));
+            // Where there are loans, they say what is short.
+            if !marked.is_empty() && !ever_owed.contains(&stock.base) {
+                let position = self.opening_position(stock, &own, &BTreeSet::from_iter(marked))?;
+                carried.extend((position < Amount::ZERO).then_some((stock.base, -position)));
+            }
+        }
+        Ok(carried)
+    }
+
+    /// The position that the fills before the day have left. Only a marked sale takes it below 0.
+    fn opening_position(
+        &mut self,
+        stock: &Symbol,
+        own: &str,
+        marked: &BTreeSet<OrderId>,
+    ) -> Result<Amount, Error> {
+        let mut position = Amount::ZERO;
+        self.database.read(
+            &EXECUTIONS,
+            &format!("{own} AND time_ns < {}", self.start),
+            &mut |row| {
+                let quantity = Amount(row.integer("quantity")?.into());
+                if Side::parse(row.text("side")?)? == Side::Buy {
+                    position += quantity;
+                    if self.assets.get(row.text("commission_asset")?) == Some(&stock.base) {
+                        position -= row.amount("commission")?;
+                    }
+                } else if marked.contains(&OrderId(row.integer("order_id")?)) {
+                    position -= quantity;
+                } else {
+                    position -= quantity.min(position.max(Amount::ZERO));
+                }
+                Some(())
+            },
+        )?;
+        Ok(position)
     }
 
     /// All assets that the account has ever had, each with its balance if it had one at the start of the day.
@@ -350,9 +505,17 @@ impl Day<'_> {
         Ok(balances)
     }
 
-    fn open_balances(&mut self, balances: &BTreeMap<AssetId, Option<Amount>>) {
+    /// `marked` has the shares that were sold short from deposits.
+    fn open_balances(
+        &mut self,
+        balances: &BTreeMap<AssetId, Option<Amount>>,
+        marked: &[(AssetId, Amount)],
+    ) {
         for (asset, balance) in balances {
             self.tracker.transfer(*asset, balance.unwrap_or_default());
+        }
+        for &(shares, quantity) in marked {
+            self.tracker.carry_short_position(shares, quantity);
         }
         if balances.values().any(Option::is_some) {
             self.tracker.start_next_period();
@@ -420,7 +583,11 @@ impl Day<'_> {
             let sequence = next.as_ref().map_or(u64::MAX, |it| it.1.sequence);
             while let Some(transfer) = transfers.pop_front_if(|it| it.sequence <= sequence) {
                 self.tracker.advance(transfer.time);
-                self.tracker.transfer(transfer.asset, transfer.amount);
+                let Transfer { asset, amount, .. } = transfer;
+                match transfer.borrowed {
+                    Some(stock) => self.tracker.charge_borrow_fee(stock, asset, amount),
+                    None => self.tracker.transfer(asset, amount),
+                }
             }
             let Some((id, trade)) = next else { return Ok(()) };
             let before = self.tracker.last_price(id);

@@ -62,7 +62,7 @@ fn lose_position(server: &Server) {
     set_mark(server, "88.5");
 }
 
-fn write_report(data: &Path, url: &str) -> Target {
+pub(super) fn write_report(data: &Path, url: &str) -> Target {
     let line = ["outcry", "run", "report", "--data", data.to_str().unwrap(), "--url", url];
     let Command::Run(Run::Report(args)) = Cli::parse_from(line).command else { panic!() };
     outcry::report::run(&args, &Signals::default()).unwrap();

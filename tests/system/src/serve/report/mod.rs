@@ -8,4 +8,5 @@ mod killed;
 mod moved;
 mod postgres;
 mod serving;
+mod short_sales;
 mod tables;
