@@ -167,13 +167,14 @@ impl Run<'_> {
             periods: whole.periods,
             time_in_market: whole.time_in_market,
             liquidations,
+            closed_times: Vec::new(),
             revaluations: None,
             symbols: exchange.instruments.iter().map(|it| it.symbol.to_string()).collect(),
         };
-        let Review { revaluations, leading_warnings, warnings } =
+        let Review { revaluations, leading_warnings, warnings, closed_times } =
             review(&self.played(has_gaps), &outcome);
         outcome.warnings.extend(warnings.into_iter().chain(self.latency_warning()));
-        Ok(Outcome { revaluations, leading_warnings, ..outcome })
+        Ok(Outcome { revaluations, leading_warnings, closed_times, ..outcome })
     }
 
     fn played(&self, has_gaps: bool) -> Played<'_> {

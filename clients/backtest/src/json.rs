@@ -123,7 +123,7 @@ fn write_lists(
         write_list(out, "liquidationList", liquidations, ",")?;
     }
     let fills = history.fills.iter().map(|it| {
-        json!({
+        let mut fill = json!({
             "time": ms(it.time),
             "symbol": outcome.symbol(it.instrument),
             "orderId": it.order.0,
@@ -135,7 +135,11 @@ fn write_lists(
             "commissionAsset": it.commission_asset,
             "fee": it.fee.to_string(),
             "slippage": it.slippage.to_string(),
-        })
+        });
+        if let Some(cause) = it.buy_in {
+            fill["buyIn"] = cause.as_str().into();
+        }
+        fill
     });
     write_list(out, "fillList", fills, "")
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 use std::time::Duration;
 
 use cli_support::text::{count, one_line};
@@ -171,6 +172,8 @@ pub struct Outcome {
     /// For each symbol with fills. `None` unless candles were played.
     pub revaluations: Option<BTreeMap<InstrumentId, Revaluation>>,
     pub liquidations: Vec<(Stamp, LiquidationBegan)>,
+    /// The recorded times in which all its markets were closed.
+    pub closed_times: Vec<Range<Stamp>>,
 }
 
 impl Outcome {
@@ -279,7 +282,34 @@ impl Outcome {
         let of_paths = self
             .revaluation(&self.summary)
             .and_then(|revaluation| revaluation.warning(&self.summary));
-        self.leading_warnings.iter().cloned().chain(self.summary.size_warnings()).chain(of_paths)
+        let leading = self.leading_warnings.iter().cloned().chain(self.margin_warnings());
+        leading.chain(self.summary.size_warnings()).chain(of_paths)
+    }
+
+    /// What the exchange has done to the bot's orders and short positions.
+    fn margin_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        let Some(short_sales) = &self.summary.short_sales else { return warnings };
+        if short_sales.margin_calls > 0 {
+            warnings.push(format!(
+                "The bot had {}: at the end of a day its equity was below the maintenance margin, so its open orders \
+                 expired. Take smaller positions, or raise --funds.",
+                count(short_sales.margin_calls as usize, "margin call")
+            ));
+        }
+        if short_sales.buy_ins > 0 {
+            let first = self.history.fills.iter().find(|fill| fill.buy_in.is_some());
+            let since = first.map(|fill| {
+                let symbol = self.symbol(fill.instrument);
+                format!(", first in {symbol} at {}", time(self.recorded(fill.time)))
+            });
+            warnings.push(format!(
+                "The exchange bought back the bot's short positions with {}{}. The result includes these trades.",
+                count(short_sales.buy_ins as usize, "buy-in"),
+                since.unwrap_or_default()
+            ));
+        }
+        warnings
     }
 
     pub(crate) fn all_warnings(&self) -> impl Iterator<Item = String> {

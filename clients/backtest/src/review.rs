@@ -1,6 +1,7 @@
 //! Reads a recording again after a run, to find what the result owes to generated prices and to impossible data.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use cli_support::progress::Progress;
 use cli_support::text::count;
@@ -30,6 +31,7 @@ pub struct Review {
     pub revaluations: Option<BTreeMap<InstrumentId, Revaluation>>,
     pub leading_warnings: Vec<String>,
     pub warnings: Vec<String>,
+    pub closed_times: Vec<Range<Stamp>>,
 }
 
 /// What the bot did in one symbol, and what is wrong with its data.
@@ -49,7 +51,7 @@ struct Symbol<'a> {
 
 /// Damage ends the reading where it has ended the run.
 pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
-    let mut review = Review::default();
+    let mut review = Review { closed_times: closed_times(played, outcome), ..Review::default() };
     let is_needed = played.has_gaps || played.listings.iter().any(|listing| listing.candle_ns > 0);
     let Some(updates) = is_needed.then(|| played.recording.recorded_updates().ok()).flatten()
     else {
@@ -114,18 +116,49 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
     review
 }
 
-/// One warning for each quote asset, about the dividends and splits across which the bot has held shares.
+/// The recorded times of the run in which no listing has a session. There are none unless all are stocks.
+fn closed_times(played: &Played<'_>, outcome: &Outcome) -> Vec<Range<Stamp>> {
+    let from = outcome.recorded(outcome.summary.from);
+    let to = outcome.recorded(outcome.summary.to);
+    let mut calendars = Vec::new();
+    for listing in 0..played.listings.len() {
+        let Some(calendar) = played.recording.calendar(listing) else { return Vec::new() };
+        if !calendars.contains(&calendar) {
+            calendars.push(calendar);
+        }
+    }
+    let mut sessions =
+        Vec::from_iter(calendars.iter().flat_map(|calendar| calendar.sessions(from, to)));
+    if sessions.is_empty() {
+        return Vec::new();
+    }
+    sessions.sort_by_key(|session| session.start);
+    sessions.push(to..to);
+    let mut closed = Vec::new();
+    let mut open_until = from;
+    for session in sessions {
+        if session.start > open_until {
+            closed.push(open_until..session.start);
+        }
+        open_until = open_until.max(session.end);
+    }
+    closed
+}
+
+/// The warnings about the dividends and splits across which the bot has had a position. Each quote asset has one for
+/// long positions, and one for short ones.
 fn missed_actions(symbols: &[Symbol<'_>], outcome: &Outcome) -> Vec<String> {
     let end = outcome.recorded(outcome.summary.to);
-    let mut by_quote = BTreeMap::<&str, (Amount, Vec<String>)>::new();
+    let mut by_quote = BTreeMap::<(&str, bool), (Amount, Vec<String>)>::new();
     for symbol in symbols {
         let start = symbol.start(outcome);
         for action in
             symbol.actions.iter().filter(|action| start < action.time && action.time <= end)
         {
             let Some(held) = symbol.held_before(action.time, outcome) else { continue };
-            let (sum, names) = by_quote.entry(symbol.definition.quote.as_str()).or_default();
-            *sum += Amount(mul_div(held.0, action.missing.0, SCALE.into()));
+            let key = (symbol.definition.quote.as_str(), held < Amount::ZERO);
+            let (sum, names) = by_quote.entry(key).or_default();
+            *sum += Amount(mul_div(held.0.abs(), action.missing.0, SCALE.into()));
             names.push(format!(
                 "{} of {} at {}",
                 action_name(action),
@@ -134,14 +167,21 @@ fn missed_actions(symbols: &[Symbol<'_>], outcome: &Outcome) -> Vec<String> {
             ));
         }
     }
-    let warnings = by_quote.into_iter().map(|(quote, (sum, mut names))| {
+    let warnings = by_quote.into_iter().map(|((quote, is_short), (sum, mut names))| {
         if names.len() > WARNINGS_MAX {
             let more = names.drain(WARNINGS_MAX..).len();
             names.push(format!("and {more} more"));
         }
+        let size = rounded(sum.abs(), 2);
+        let missing = if !is_short {
+            format!("lacks {} {quote} from dividends and splits while the bot held shares", rounded(sum, 2))
+        } else if sum < Amount::ZERO {
+            format!("is too low by {size} {quote}, because the bot was short across dividends and splits")
+        } else {
+            format!("is too high by {size} {quote}, which the bot owes for dividends and splits while it was short")
+        };
         format!(
-            "The profit lacks {} {quote} from dividends and splits while the bot held shares: {}. Each is valued on its day. Add --adjust to include them.",
-            rounded(sum, 2),
+            "The profit {missing}: {}. Each is valued on its day. Add --adjust to include them.",
             names.join("; ")
         )
     });
@@ -201,15 +241,20 @@ impl Symbol<'_> {
                 continue;
             };
             // A split that the file names has a warning of its own. But a gain that is not real must not win a comparison.
-            if to < from && self.actions.iter().any(|action| action.time == at) {
+            let is_loss = (to < from) == (held > Amount::ZERO);
+            if is_loss && self.actions.iter().any(|action| action.time == at) {
                 continue;
             }
             let effect =
                 Amount(mul_div(held.0, i128::from(to.0) - i128::from(from.0), SCALE.into()));
+            let position = if self.is_short_sale(held) {
+                format!("was short {}", exact(-held))
+            } else {
+                format!("held {}", exact(held))
+            };
             review.leading_warnings.push(format!(
-                "{jump} The bot held {} {base} across it, which made {} {quote} that are probably not real. Use \
+                "{jump} The bot {position} {base} across it, which made {} {quote} that are probably not real. Use \
                  adjusted prices, or leave that time out with --from or --to.",
-                exact(held),
                 signed(rounded(effect, 2))
             ));
         }
@@ -226,9 +271,18 @@ impl Symbol<'_> {
                 time(outcome.recorded(first.time))
             ));
         }
-        if let Some((ended, held)) =
-            self.anomalies.ended.zip(self.held_before(Stamp::NEVER, outcome))
-        {
+        let Some((ended, held)) = self.anomalies.ended.zip(self.held_before(Stamp::NEVER, outcome))
+        else {
+            return;
+        };
+        if self.is_short_sale(held) {
+            review.leading_warnings.push(format!(
+                "The data of {symbol} ends at {}, and the bot is still short {} {base}. That counts at its last price, \
+                 although the shares may have cost more to buy back.",
+                time(ended),
+                exact(-held)
+            ));
+        } else {
             review.leading_warnings.push(format!(
                 "The data of {symbol} ends at {}, and the bot still holds {} {base}. That counts at its last price, \
                  although a delisted {} may be worth nothing.",
@@ -237,6 +291,10 @@ impl Symbol<'_> {
                 if self.sessions.is_some() { "stock" } else { "coin" }
             ));
         }
+    }
+
+    fn is_short_sale(&self, position: Amount) -> bool {
+        position < Amount::ZERO && self.definition.is_stock()
     }
 
     /// The recorded time after which a change of the price changes the result.

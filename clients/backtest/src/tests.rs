@@ -59,6 +59,7 @@ fn outcome(minutes: u64) -> Outcome {
         summary: tracker.summary("a", vec![rejected]).unwrap(),
         history: tracker.take_history().unwrap(),
         liquidations: Vec::new(),
+        closed_times: Vec::new(),
         symbols: vec![MARKUP.to_owned()],
         revaluations: None,
         main: None,

@@ -51,6 +51,8 @@ pub struct Recording {
     /// Both are empty unless a listing is a stock.
     sessions: Vec<Option<Sessions>>,
     last_played: Vec<Option<Stamp>>,
+    /// For each listing of generated prices, the calendar that they follow.
+    generated_calendars: Vec<Option<TradingCalendar>>,
     has_local_times: bool,
     /// For each listing of files, what its recorded prices lack.
     actions: Arc<Vec<Vec<CorporateAction>>>,
@@ -92,6 +94,7 @@ impl Recording {
             contracts: None,
             sessions: Vec::new(),
             last_played: Vec::new(),
+            generated_calendars: prices.iter().map(|listing| listing.calendar).collect(),
             has_local_times: false,
             actions: Arc::default(),
             is_adjusted: false,
@@ -161,6 +164,14 @@ impl Recording {
     /// `None` unless the listing is played as a stock.
     pub fn sessions(&self, listing: usize) -> Option<&Sessions> {
         self.sessions.get(listing)?.as_ref()
+    }
+
+    /// The calendar of a recorded or a generated stock.
+    pub fn calendar(&self, listing: usize) -> Option<&TradingCalendar> {
+        match self.sessions(listing) {
+            Some(sessions) => Some(&sessions.calendar),
+            None => self.generated_calendars.get(listing)?.as_ref(),
+        }
     }
 
     /// The time from which a candle of [`Recording::recorded_updates`] has generated prices.
@@ -432,6 +443,7 @@ impl Recording {
             contracts: None,
             sessions: Vec::new(),
             last_played: Vec::new(),
+            generated_calendars: Vec::new(),
             has_local_times: findings.has_local_times,
             actions: Arc::default(),
             is_adjusted: false,

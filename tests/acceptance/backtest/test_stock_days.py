@@ -1,6 +1,7 @@
 """The report of a day without orders, and the orders that are open when the last close is set."""
 
 import json
+import re
 import subprocess
 from datetime import UTC, datetime
 from decimal import Decimal
@@ -47,3 +48,19 @@ def test_setting_the_last_close_warns_of_open_orders_and_can_cancel_them(binary,
         assert "cancelOrders" in warned["warning"]
         assert set_close(price="25", cancelOrders=True) == {"canceled": 2, "openOrders": 0}
         assert test.signed("GET", "/api/v3/openOrders") == []
+
+
+@pytest.mark.parametrize("is_generated", [False, True])
+def test_the_charts_leave_out_closed_hours(binary, tmp_path, recording, is_generated):
+    page = tmp_path / "page.html"
+    market = ["generated", "--symbols", "ACME", "--from", "2024-03-11"] if is_generated else [recording]
+    with backtest(binary, *market, "--stocks", "--to", "2024-03-13", "--report", page) as test:
+        test.finish()
+    closed = json.loads(re.search(r'data-closed="(.*?)"', page.read_text())[1])
+
+    def is_closed(day, hour):
+        time = datetime(2024, 3, day, hour, tzinfo=UTC).timestamp() * 1000
+        return any(start <= time < end for start, end in closed)
+
+    times = [(11, 17), (11, 21), (12, 13), (12, 14)]
+    assert [is_closed(day, hour) for day, hour in times] == [False, True, True, False]

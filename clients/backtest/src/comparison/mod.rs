@@ -12,7 +12,7 @@ use anyhow::{Result, ensure};
 use protocol::{Amount, MILLISECOND_NS, Stamp};
 use serde_json::{Map, Value, json};
 
-use crate::html::charts::equity_curve;
+use crate::html::charts::{closed_spans, equity_curve};
 use crate::json;
 use crate::outcome::Outcome;
 
@@ -121,6 +121,7 @@ impl RunResult {
         json[SHOWN] = json!({
             "symbols": outcome.title(),
             "testFrom": outcome.test_date().map(|time| time.0 / MILLISECOND_NS),
+            "closed": closed_spans(outcome, &outcome.history),
             "equity": equity_curve(outcome, &outcome.history, |point| Some(point.total_return)),
         });
         RunResult(json)
@@ -165,6 +166,7 @@ struct Played<'a> {
     from: Stamp,
     to: Stamp,
     test_from: Option<Stamp>,
+    closed: &'a str,
 }
 
 #[derive(Debug, Clone)]
@@ -210,6 +212,7 @@ impl Comparison {
             from: time(&result.0["recordedFrom"])?,
             to: time(&result.0["recordedTo"])?,
             test_from: time(&result.0[SHOWN]["testFrom"]),
+            closed: result.0[SHOWN]["closed"].as_str().unwrap_or("[]"),
         })
     }
 

@@ -77,7 +77,7 @@ impl Comparison {
         let data = format!("\"lines\":{}", list(lines.into_iter().rev()));
         let figure =
             figure("tall", "Equity", &legend, "The value of the account in the best runs", &data);
-        charts(played.from, played.to, played.test_from, &figure)
+        charts(played.from, played.to, played.test_from, played.closed, &figure)
     }
 
     /// As in `FAST=5 SLOW=50`.

@@ -19,6 +19,8 @@ const DAY_MS = 86_400_000;
 const SECONDS = [1, 2, 5, 15, 30, 60, 120, 300, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400];
 const CANDLE_WIDTH_MIN = 3;
 const TIME_LABEL_WIDTH = 120;
+/** With longer steps, an axis without closed hours names only the dates. */
+const SESSION_STEP_MAX_MS = 7_200_000;
 const VALUE_STEPS_MAX = 5;
 /** A shorter drag is a click. */
 const DRAG_MIN = 6;
@@ -31,13 +33,51 @@ const section = /** @type {HTMLElement} */ (document.querySelector('.charts'));
 const runFrom = Number(section.dataset.from);
 const runTo = Math.max(Number(section.dataset.to), runFrom + 1);
 const testFrom = Number(section.dataset.test);
+/** The times in which the market is closed, which take no room on the time axis. */
+const closures = readClosures(JSON.parse(section.dataset.closed ?? '[]'));
 const plots = [...section.querySelectorAll('svg')].map((svg) => ({
   svg,
   chart: /** @type {Chart} */ (JSON.parse(svg.dataset.chart ?? '{}')),
 }));
 const spanText = document.createElement('span');
 const showAll = document.createElement('button');
-let span = { from: runFrom, to: runTo };
+/** The times that are shown, and their positions on the axis. */
+let span = { from: runFrom, to: runTo, start: runFrom, length: 1 };
+
+/** Gives each closed time its position on the axis. @param {[from: number, to: number][]} times */
+function readClosures(times) {
+  let closedMs = 0;
+  return times.map(([from, to]) => {
+    const position = from - closedMs;
+    closedMs += to - from;
+    return { from, to, position };
+  });
+}
+
+/** The last closure that passes a test, which the earlier ones pass too. @param {(closure: typeof closures[0]) => boolean} test */
+function lastClosure(test) {
+  let low = 0;
+  let high = closures.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    const closure = closures[middle];
+    if (closure && test(closure)) low = middle + 1;
+    else high = middle;
+  }
+  return closures[low - 1];
+}
+
+/** The position of a time on the axis, which counts only the milliseconds with an open market. @param {number} time */
+function toAxis(time) {
+  const closure = lastClosure(({ from }) => from <= time);
+  return closure ? closure.position + Math.max(time - closure.to, 0) : time;
+}
+
+/** The last time at a position of the axis. @param {number} position */
+function toTime(position) {
+  const closure = lastClosure((candidate) => candidate.position <= position);
+  return closure ? closure.to + position - closure.position : position;
+}
 
 /** @param {Element} parent @param {string} tag @param {Record<string, string | number>} attributes */
 function add(parent, tag, attributes, text = '') {
@@ -105,6 +145,34 @@ const mergeFills = ([time, price, quantity, count], [, laterPrice, laterQuantity
   count + laterCount,
 ];
 
+/** The dates on which the market opens, and round times where there is room. @param {Frame['x']} x @param {number} width */
+function timeLabels(x, width) {
+  /** @type {{ time: number, label: string }[]} */
+  const labels = [];
+  const hasRoom = (/** @type {number} */ time) =>
+    labels.every((other) => Math.abs(x(other.time) - x(time)) >= TIME_LABEL_WIDTH * 0.9);
+  const openings = closures.map(({ to }) => to).filter((time) => time >= span.from && time < span.to);
+  for (const time of openings) {
+    const label = timeText(time).slice(0, 10);
+    if (label !== labels.at(-1)?.label && hasRoom(time)) labels.push({ time, label });
+  }
+  const step = usualDuration((span.length * TIME_LABEL_WIDTH) / width);
+  if (openings.length && step > SESSION_STEP_MAX_MS) return labels;
+  for (let time = Math.ceil(span.from / step) * step; time <= span.to; time += step) {
+    const text = timeText(time);
+    const label = time % DAY_MS === 0 ? text.slice(0, 10) : text.slice(11, step < 60_000 ? 19 : 16);
+    if (toTime(toAxis(time)) === time && hasRoom(time)) labels.push({ time, label });
+  }
+  return labels;
+}
+
+/** The middle and the width of the interval that contains a time. @param {number} time @param {number} intervalMs @param {Frame['x']} x */
+function placeOf(time, intervalMs, x) {
+  const start = time - (time % intervalMs);
+  const width = x(start + intervalMs) - x(start);
+  return { middle: x(start) + width / 2, width };
+}
+
 /**
  * Draws the grid and both axes around these values.
  * @param {SVGSVGElement} svg @param {number[]} values @param {boolean} isPercent @returns {Frame}
@@ -118,7 +186,7 @@ function drawFrame(svg, values, isPercent) {
   const step = ([1, 2, 5].find((factor) => factor * 10 ** exponent >= stepMin) ?? 10) * 10 ** exponent;
   const highest = Math.ceil(most / step);
   const lowest = Math.min(Math.floor(least / step), highest - 1);
-  const x = (/** @type {number} */ time) => ((time - span.from) / (span.to - span.from)) * width;
+  const x = (/** @type {number} */ time) => ((toAxis(time) - span.start) / span.length) * width;
   const y = (/** @type {number} */ value) => ((highest - value / step) / (highest - lowest)) * height;
   const axis = add(svg, 'g', { class: 'axis' });
   const minimumFractionDigits = Math.min(Math.max(0, -Math.floor(Math.log10(step) + 1e-9)), 8);
@@ -127,10 +195,7 @@ function drawFrame(svg, values, isPercent) {
     add(axis, 'line', { x2: width, y1: y(line * step), y2: y(line * step) });
     add(axis, 'text', { x: width + 8, y: y(line * step) + 4 }, label + (isPercent ? ' %' : ''));
   }
-  const timeStep = usualDuration(((span.to - span.from) * TIME_LABEL_WIDTH) / width);
-  for (let time = Math.ceil(span.from / timeStep) * timeStep; time <= span.to; time += timeStep) {
-    const text = timeText(time);
-    const label = time % DAY_MS === 0 ? text.slice(0, 10) : text.slice(11, timeStep < 60_000 ? 19 : 16);
+  for (const { time, label } of timeLabels(x, width)) {
     // A label at the left edge would be cut off.
     const anchor = x(time) < TIME_LABEL_WIDTH / 3 ? 'start' : 'middle';
     add(axis, 'text', { x: x(time), y: height + 18, 'text-anchor': anchor }, label);
@@ -140,10 +205,10 @@ function drawFrame(svg, values, isPercent) {
 
 /** @param {Element} area @param {CandleRow[]} candles @param {number} intervalMs @param {Frame} frame */
 function drawCandles(area, candles, intervalMs, { x, y }) {
-  const half = Math.min((x(intervalMs) - x(0)) * 0.35, 8);
   const paths = { wick: '', rising: '', falling: '' };
   for (const [time, open, high, low, close] of candles) {
-    const middle = x(time - (time % intervalMs) + intervalMs / 2);
+    const { middle, width } = placeOf(time, intervalMs, x);
+    const half = Math.min(width * 0.35, 8);
     paths.wick += `M${middle} ${y(high)}V${y(low)}`;
     paths[close >= open ? 'rising' : 'falling'] += `M${middle - half} ${y(open)}h${2 * half}V${y(close)}h${-2 * half}z`;
   }
@@ -153,7 +218,7 @@ function drawCandles(area, candles, intervalMs, { x, y }) {
 /** @param {Element} svg @param {'buy' | 'sell'} side @param {Fills[]} groups @param {number} intervalMs @param {Frame} frame */
 function drawFills(svg, side, groups, intervalMs, { x, y, width }) {
   for (const [time, price, quantity, count] of groups) {
-    const middle = Math.min(Math.max(x(time - (time % intervalMs) + intervalMs / 2), 0), width);
+    const middle = Math.min(Math.max(placeOf(time, intervalMs, x).middle, 0), width);
     const marker = add(svg, 'path', { class: side, d: `M${middle} ${y(price)}${MARKERS[side]}` });
     const what = `${side === 'buy' ? 'Bought' : 'Sold'} ${numberText(quantity)} at ${numberText(price)}`;
     add(marker, 'title', {}, `${what} in ${count} fill${count === 1 ? '' : 's'}, from ${timeText(time)}`);
@@ -163,7 +228,7 @@ function drawFills(svg, side, groups, intervalMs, { x, y, width }) {
 /** @param {SVGSVGElement} svg @param {Chart} chart */
 function drawChart(svg, chart) {
   svg.replaceChildren();
-  const shortest = ((span.to - span.from) * CANDLE_WIDTH_MIN) / Math.max(svg.getBoundingClientRect().width, 1);
+  const shortest = (span.length * CANDLE_WIDTH_MIN) / Math.max(svg.getBoundingClientRect().width, 1);
   const intervalMs = usualDuration(Math.max(shortest, chart.intervalMs ?? 1), chart.intervalMs);
   const candles = merged(chart.candles ?? [], intervalMs, mergeCandles);
   const buys = merged(chart.buys ?? [], intervalMs, mergeFills);
@@ -195,16 +260,18 @@ function drawChart(svg, chart) {
   svg.parentElement?.querySelector('.interval')?.replaceChildren(`of ${durationText(intervalMs)}`);
 }
 
-/** Shows this span, or the nearest one that is inside the run and not too narrow. @param {number} from @param {number} to */
+/** Shows these positions of the axis, or the nearest span that is inside the run and not too narrow. @param {number} from @param {number} to */
 function zoom(from, to) {
-  const whole = runTo - runFrom;
+  const whole = toAxis(runTo) - runFrom;
   const length = Math.min(Math.max(to - from, whole * SPAN_MIN), whole);
-  const start = Math.min(Math.max((from + to - length) / 2, runFrom), runTo - length);
-  span = { from: start, to: start + length };
+  const start = Math.min(Math.max((from + to - length) / 2, runFrom), runFrom + whole - length);
+  // Prices from before the first opening are at the left edge too.
+  span = { from: start === runFrom ? runFrom : toTime(start), to: toTime(start + length), start, length };
   showAll.hidden = length === whole;
   spanText.textContent = showAll.hidden
     ? 'Drag across a chart to zoom, or use the keys + and \u2212.'
     : `${timeText(span.from)} to ${timeText(span.to)} UTC`;
+  if (closures.length) spanText.textContent += showAll.hidden ? ' Closed hours are left out.' : ', without closed hours';
   for (const { svg, chart } of plots) drawChart(svg, chart);
 }
 
@@ -212,7 +279,7 @@ function zoom(from, to) {
 function drag(svg, pressed) {
   const { left, width, height } = svg.getBoundingClientRect();
   const xOf = (/** @type {PointerEvent} */ event) => Math.min(Math.max(event.clientX - left, 0), width);
-  const timeAt = (/** @type {number} */ x) => span.from + (x / width) * (span.to - span.from);
+  const positionAt = (/** @type {number} */ x) => span.start + (x / width) * span.length;
   const selection = add(svg, 'rect', { class: 'selection', height });
   let range = { start: 0, end: 0 };
   svg.setPointerCapture(pressed.pointerId);
@@ -221,7 +288,7 @@ function drag(svg, pressed) {
     selection.setAttribute('x', String(range.start));
     selection.setAttribute('width', String(range.end - range.start));
   };
-  svg.onpointerup = () => range.end - range.start >= DRAG_MIN && zoom(timeAt(range.start), timeAt(range.end));
+  svg.onpointerup = () => range.end - range.start >= DRAG_MIN && zoom(positionAt(range.start), positionAt(range.end));
   // This also follows a drag that the browser has turned into scrolling.
   svg.onlostpointercapture = () => {
     svg.onpointermove = svg.onpointerup = null;
@@ -235,7 +302,7 @@ function showValues(svg, { lines = [], isDrawdown }, event) {
   if (!lines.length) return;
   const { left, width, height } = svg.getBoundingClientRect();
   const x = Math.min(Math.max(event.clientX - left, 0), width);
-  const time = span.from + (x / width) * (span.to - span.from);
+  const time = toTime(span.start + (x / width) * span.length);
   const texts = [timeText(time)];
   // The most important line is the last. Lines that share their style have no name.
   for (const line of [...lines].reverse()) {
@@ -263,8 +330,8 @@ function zoomByKey(event) {
   const move = moves[event.key];
   if (!move || event.ctrlKey || event.metaKey || event.altKey) return;
   event.preventDefault();
-  const quarter = (span.to - span.from) / 4;
-  zoom(span.from + move[0] * quarter, span.to + move[1] * quarter);
+  const quarter = span.length / 4;
+  zoom(span.start + move[0] * quarter, span.start + span.length + move[1] * quarter);
 }
 
 const zoomBar = document.createElement('p');
@@ -284,4 +351,4 @@ for (const { svg, chart } of plots) {
   svg.onkeydown = zoomByKey;
 }
 zoom(runFrom, runTo);
-addEventListener('resize', () => zoom(span.from, span.to));
+addEventListener('resize', () => zoom(span.start, span.start + span.length));

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use cli_support::text::count;
 use html_page::escaped;
 use pnl::{Candle, EquityPoint, History, Ratio, mul_div};
-use protocol::{Amount, InstrumentId, MILLISECOND_NS, SCALE, Side, Stamp};
+use protocol::{Amount, DAY_NS, InstrumentId, MILLISECOND_NS, SCALE, Side, Stamp};
 
 use super::figure::{self, figure, line, list, row};
 use crate::outcome::Outcome;
@@ -20,7 +20,19 @@ pub(super) fn charts(outcome: &Outcome) -> String {
     let figures = [equity(outcome, history), drawdown(outcome, history), markets(outcome, history)];
     let from = outcome.recorded(outcome.summary.from);
     let to = outcome.recorded(outcome.summary.to);
-    figure::charts(from, to, outcome.test_date(), &figures.concat())
+    figure::charts(
+        from,
+        to,
+        outcome.test_date(),
+        &closed_spans(outcome, history),
+        &figures.concat(),
+    )
+}
+
+/// The times that the axis leaves out. Intervals of several days span them anyway.
+pub(crate) fn closed_spans(outcome: &Outcome, history: &History) -> String {
+    let closed = if history.interval_ns > DAY_NS { &[][..] } else { &outcome.closed_times };
+    list(closed.iter().map(figure::span))
 }
 
 /// What the start value has become with these returns, so transfers do not appear in it.

@@ -1,14 +1,23 @@
 //! The markup that `charts.js` turns into charts. Their data is JSON in an attribute, and has only numbers.
 
+use std::ops::Range;
+
 use protocol::{Amount, MILLISECOND_NS, Stamp};
 
 const SCRIPT: &str = include_str!("charts.js");
 
 /// Puts figures on one time axis, and adds the script that draws them. The times are those of the recording.
-pub(crate) fn charts(from: Stamp, to: Stamp, test_from: Option<Stamp>, figures: &str) -> String {
+/// `closed` is a list of the [`span`]s that the axis leaves out.
+pub(crate) fn charts(
+    from: Stamp,
+    to: Stamp,
+    test_from: Option<Stamp>,
+    closed: &str,
+    figures: &str,
+) -> String {
     let test = test_from.map(|time| format!(" data-test=\"{}\"", ms(time))).unwrap_or_default();
     format!(
-        "<section class=\"charts\" data-from=\"{}\" data-to=\"{}\"{test}>\n\
+        "<section class=\"charts\" data-from=\"{}\" data-to=\"{}\"{test} data-closed=\"{closed}\">\n\
          <noscript><p class=\"none\">The charts need JavaScript.</p></noscript>\n{figures}</section>\n\
          <script type=\"module\">\n{SCRIPT}</script>\n",
         ms(from),
@@ -37,6 +46,10 @@ pub(crate) fn list(entries: impl IntoIterator<Item = String>) -> String {
 pub(crate) fn row(time: Stamp, values: &[Amount]) -> String {
     let values = values.iter().map(|value| pnl::text::exact(*value).replace(',', ""));
     list([ms(time).to_string()].into_iter().chain(values))
+}
+
+pub(crate) fn span(times: &Range<Stamp>) -> String {
+    format!("[{},{}]", ms(times.start), ms(times.end))
 }
 
 fn ms(time: Stamp) -> u64 {

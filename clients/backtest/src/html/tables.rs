@@ -84,10 +84,15 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
     ];
     if summary.futures.is_some() {
         columns.splice(7.., [">Position", ">Entry price", ">Mark price", ">Funding"]);
+    } else if has_shorts(outcome) {
+        columns.splice(7..9, [">Position", ">Entry price"]);
+    }
+    if summary.short_sales.is_some() {
+        columns.push(">Borrow fees");
     }
     table("Symbols", &columns, &summary.symbols, |it: &SymbolSummary| {
         let side = it.position_side.filter(|side| *side != PositionSide::Both);
-        vec![
+        let mut cells = vec![
             side.map_or(it.symbol.clone(), |side| format!("{} {}", it.symbol, side.as_str())),
             it.source.clone().unwrap_or_default(),
             signed(summary.money(it.realized)),
@@ -98,9 +103,20 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
             exact(it.position),
             price(it.entry_price),
             price(it.last_price),
-            signed(summary.money(it.funding)),
-        ]
+        ];
+        cells.extend(summary.futures.map(|_| signed(summary.money(it.funding))));
+        cells.extend(it.borrow_fees.map(|fees| summary.money(fees)));
+        cells
     })
+}
+
+/// Whether a position can be short, or a trade can have begun with its sale.
+fn has_shorts(outcome: &Outcome) -> bool {
+    let summary = &outcome.summary;
+    summary.futures.is_some()
+        || summary.short_sales.is_some()
+        || summary.symbols.iter().any(|symbol| symbol.position < Amount::ZERO)
+        || outcome.history.round_trips.iter().any(|trip| trip.is_cover)
 }
 
 pub(super) fn liquidations(outcome: &Outcome) -> String {
@@ -126,9 +142,10 @@ pub(super) fn liquidations(outcome: &Outcome) -> String {
 pub(super) fn trades(outcome: &Outcome) -> String {
     let summary = &outcome.summary;
     // A short position is sold first.
-    let [bought, sold] = match summary.futures {
-        Some(_) => [">Bought at", ">Sold at"],
-        None => [">Entry price", ">Exit price"],
+    let [bought, sold] = if has_shorts(outcome) {
+        [">Bought at", ">Sold at"]
+    } else {
+        [">Entry price", ">Exit price"]
     };
     let columns = ["Closed", "Symbol", ">Profit", ">Quantity", bought, sold, ">Fees", ">Duration"];
     table("Trades", &columns, &outcome.history.round_trips, |it: &RoundTrip| {
@@ -150,11 +167,12 @@ pub(super) fn fills(outcome: &Outcome) -> String {
     let columns =
         ["Time", "Side", "Symbol", "Role", ">Quantity", ">Price", ">Fee", ">Slippage", ">Order"];
     table("Fills", &columns, &outcome.history.fills, |it: &FillRow| {
+        let role = if it.is_maker { "maker" } else { "taker" };
         vec![
             time(outcome.recorded(it.time)),
             it.side.as_str().to_owned(),
             outcome.symbol(it.instrument).to_owned(),
-            if it.is_maker { "maker" } else { "taker" }.to_owned(),
+            if it.buy_in.is_some() { format!("{role}, buy-in") } else { role.to_owned() },
             exact(it.quantity.into()),
             price(Amount(it.price.0.into())),
             outcome.summary.money(it.fee),

@@ -1,0 +1,146 @@
+"""Short positions in the result of a backtest, in its page, and in the history database."""
+
+import json
+import re
+import subprocess
+from datetime import date, datetime, timedelta
+from decimal import Decimal
+from pathlib import Path
+from typing import Any
+
+import pytest
+from support.lockstep import Backtest, backtest
+
+DAYS = [day for day in (date(2024, 3, 11) + timedelta(days=number) for number in range(12)) if day.weekday() < 5]
+SHORT = ["--stocks", "--short-sales", "--funds", "USD=10000"]
+
+
+def write(folder: Path, prices: list[int], **columns: list[Any]) -> Path:
+    rows = zip(DAYS, prices, *columns.values(), strict=True)
+    lines = [",".join(map(str, [day, *[price] * 4, 9_000_000, *more])) for day, price, *more in rows]
+    path = folder / "ACME.csv"
+    path.write_text("\n".join([",".join(["Date,Open,High,Low,Close,Volume", *columns]), *lines]))
+    return path
+
+
+def time_ms(day: int, hour: int) -> int:
+    return int(datetime.fromisoformat(f"{DAYS[day]}T{hour}:00+00:00").timestamp() * 1000)
+
+
+def admin(test: Backtest, method: str, route: str, **body: Any) -> Any:
+    headers = {"Authorization": f"Bearer {test.token}"}
+    return test.request(method, f"/admin/v1/{route}", headers, json.dumps(body).encode() if body else None)
+
+
+def net_balances(test: Backtest) -> dict[str, Decimal]:
+    rows = admin(test, "GET", "accounts/demo-a")["balances"]
+    nets = {row["asset"]: Decimal(row["free"]) + Decimal(row["locked"]) for row in rows}
+    for row in rows:
+        nets[row["asset"]] -= Decimal(row["borrowed"])
+    return {asset: net for asset, net in nets.items() if net}
+
+
+def report(binary: Path, data: Path, *arguments: str) -> str:
+    command = [binary, "report", *arguments, "--data", data]
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def day_report(binary: Path, data: Path, day: int) -> Any:
+    return json.loads(report(binary, data, "day", str(DAYS[day]), "--json", "--account", "demo-a"))
+
+
+def test_each_days_report_has_the_bots_balances_through_fees_a_recall_and_a_margin_call(binary, tmp_path):
+    path = write(tmp_path, [50, 50, 48, 48, 48, 90, 90, 90, 90, 90])
+    data = tmp_path / "data"
+    page = tmp_path / "page.html"
+    flags = ["--fee", "0.1%", "--data", data, "--set", "report.enabled=true", "--report", page]
+    evenings = []
+    with backtest(binary, path, *SHORT, *flags) as test:
+        admin(test, "PUT", "instruments/ACME/lending", borrowFee="0.36")
+        for day in range(8):
+            test.run(time_ms(day, 17))
+            if day == 0:
+                test.order("ACME", 10)
+            elif day == 1:
+                test.order("ACME", -360)
+            elif day == 3:
+                admin(test, "POST", "instruments/ACME/recall", quantity="50")
+            test.run(time_ms(day, 23))
+            evenings.append(net_balances(test))
+        result = test.finish()
+
+    days = [day_report(binary, data, day)["performance"] for day in range(8)]
+    assert [{asset: Decimal(net) for asset, net in day["netBalances"].items()} for day in days] == evenings
+    positions = [sum(Decimal(symbol["position"]) for symbol in day["symbols"]) for day in days]
+    assert positions == [10, -350, -350, -300, -300, -300, 0, 0]
+    # A day costs 0.1 % of the short value, and a Friday three days.
+    assert [Decimal(day["borrowFees"]) for day in days] == list(map(Decimal, "0 17.5 16.8 14.4 43.2 27 0 0".split()))
+    assert [day["buyIns"] for day in days] == [0, 0, 0, 1, 0, 0, 1, 0]
+    assert [day["marginCalls"] for day in days] == [0, 0, 0, 0, 0, 1, 1, 1]
+    for name in ["profit", "fees", "borrowFees", "trades", "buyIns"]:
+        assert sum(Decimal(day[name]) for day in days) == Decimal(result[name]), name
+    assert "after a recall" in report(binary, data, "day", str(DAYS[3]))
+    assert "43.2 USD for 300 ACME, 3 days" in report(binary, data, "day", str(DAYS[4]))
+
+    assert (result["trades"], result["wins"], Decimal(result["transfers"])) == (3, 1, 0)
+    assert abs(sum(Decimal(trade["profit"]) for trade in result["tradeList"]) - Decimal(result["profit"])) < 1e-6
+    assert Decimal(result["return"]) < -1
+    assert {fill.get("buyIn") for fill in result["fillList"]} == {None, "RECALL", "MARGIN_CALL"}
+    assert re.search(r"margin calls.* 2 buy-ins, first in ACME at 2024-03-14", " ".join(result["warnings"]))
+    assert "2 buy-ins" in page.read_text()
+
+
+def test_a_database_that_begins_at_a_snapshot_has_the_debts(binary, tmp_path):
+    data = tmp_path / "data"
+    settings = ["log.segment_bytes=65536", "limits.snapshots_kept=1", "limits.retention_bytes_max=1"]
+    flags = ["--data", data, *(f"--set={setting}" for setting in settings)]
+    with backtest(binary, write(tmp_path, list(range(50, 60))), *SHORT, *flags) as test:
+        test.run(time_ms(0, 17))
+        test.order("ACME", -100)
+        # These fill the first segment of the log, so that retention removes it.
+        for _ in range(400):
+            test.order("ACME", 1, type="LIMIT", timeInForce="IOC", price="49")
+        test.finish()
+    # A backtest keeps its whole log, but the final snapshot of a simulation applies retention.
+    subprocess.run([binary, "simulate", "--commands", "1", *flags], check=True)
+    subprocess.run([binary, "run", "report", "--data", data], check=True)
+    assert int(report(binary, data, "--csv", "--sql", "SELECT first_sequence FROM progress").split()[1]) > 1
+    loans = report(binary, data, "--csv", "--sql", "SELECT account, asset, borrowed FROM loans")
+    assert loans.split()[1:] == ["demo-a,ACME,100.00000000"]
+    day = report(binary, data, "--csv", "--sql", "SELECT day FROM trading_days WHERE is_current").split()[1]
+    performance = json.loads(report(binary, data, "day", day, "--json", "--account", "demo-a"))["performance"]
+    assert Decimal(performance["netBalances"]["ACME"]) == -100
+
+
+@pytest.mark.parametrize(
+    "column, after, value, expected",
+    [
+        ("dividend", 48, 2, "too high by 200.00 USD, which the bot owes"),
+        ("split", 25, 2, "was short 100 ACME across it, which made +2,500.00 USD that are probably not real"),
+    ],
+)
+def test_what_a_short_owes_is_named(binary, tmp_path, column, after, value, expected):
+    usual = 1 if column == "split" else 0
+    path = write(tmp_path, [50] * 5 + [after] * 5, **{column: [usual] * 5 + [value] + [usual] * 4})
+    with backtest(binary, path, *SHORT) as test:
+        test.run(time_ms(1, 17))
+        test.order("ACME", -100)
+        warnings = " ".join(test.finish()["warnings"])
+    assert expected in warnings
+    assert "lacks" not in warnings
+
+
+def test_a_marked_sale_of_deposited_shares_is_closed_on_a_later_day(binary, tmp_path):
+    data = tmp_path / "data"
+    flags = ["--stocks", "--funds", "ACME=1000,USD=1", "--fee", "0"]
+    path = write(tmp_path, [50] * 2 + [45] * 8)
+    with backtest(binary, path, *flags, "--data", data, "--set", "report.enabled=true") as test:
+        test.run(time_ms(0, 17))
+        test.order("ACMEUSD", -100, shortSale="SHORT")
+        test.run(time_ms(2, 17))
+        test.order("ACMEUSD", 100)
+        result = test.finish()
+    figures = [*(day_report(binary, data, day)["performance"] for day in range(3)), result]
+    assert [Decimal(each["symbols"][0]["position"]) for each in figures] == [-100, -100, 0, 0]
+    assert [(each["trades"], each["wins"]) for each in figures] == [(0, 0), (0, 0), (1, 1), (1, 1)]
+    assert "borrowFees" not in result
