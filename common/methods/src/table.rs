@@ -108,6 +108,7 @@ methods! {
     FundingAssets: AccountQuery, spot POST "/sapi/v1/asset/get-funding-asset";
     UserAssets: AccountQuery, spot POST "/sapi/v3/asset/getUserAsset";
     WalletBalances: AccountQuery, spot GET "/sapi/v1/asset/wallet/balance";
+    MarginAccount: AccountQuery, spot GET "/sapi/v1/margin/account";
     AccountStanding: AccountQuery, spot GET "/sapi/v1/account/status";
     EarnProducts: AccountQuery, spot GET "/sapi/v1/simple-earn/flexible/list";
     EarnPositions: AccountQuery, spot GET "/sapi/v1/simple-earn/flexible/position";

@@ -50,7 +50,7 @@ const ROUTES: [(&str, &str); 12] = [
     ),
     (
         "/sapi/v1/margin",
-        "the exchange has no margin trading: let the bot use spot or USD-M futures",
+        "the exchange has no margin trading: let the bot use spot or USD-M futures. With --short-sales, a plain order sells a stock short",
     ),
     (
         "/sapi/",

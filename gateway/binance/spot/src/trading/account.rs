@@ -43,13 +43,17 @@ pub(super) fn account(views: &Views, call: &Call<'_>) -> QueryResult {
         json.array_field("balances", |json| {
             for (asset, name) in views.market.assets() {
                 let balance = balance(asset);
-                if omits_zero && balance == Balance::default() {
+                let borrowed = views.accounts.short_sales.borrowed(id, asset);
+                if omits_zero && balance == Balance::default() && borrowed.is_zero() {
                     continue;
                 }
                 json.object(|json| {
                     json.text_field("asset", name.as_str());
                     json.decimal_field("free", balance.free);
                     json.decimal_field("locked", balance.locked);
+                    if account.may(account_permission::SHORT_SALES) {
+                        json.decimal_field("borrowed", borrowed);
+                    }
                 });
             }
         });

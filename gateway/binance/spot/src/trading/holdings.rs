@@ -2,16 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use accounts::Account;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
-use marketdata::Market;
+use marketdata::{Instrument, Market};
+use protocol::command::account_permission;
 use protocol::number::decimal;
+use protocol::short_sales::StockPosition;
 use protocol::{Amount, SCALE};
 
 use binance_api::endpoint::Call;
 
-const BITCOIN: &str = "BTC";
+pub(super) const BITCOIN: &str = "BTC";
 /// Two assets without a pair are compared through this one.
 const BRIDGE: &str = "USDT";
 
@@ -53,8 +56,13 @@ pub(super) fn wallet_balances(views: &Views, call: &Call<'_>) -> Result<String, 
         let balance = balances.get(&asset).copied().unwrap_or_default();
         value(&views.market, balance.free + balance.locked, name, quote)
     };
-    let spot =
-        views.market.assets().map(|(asset, name)| value_of(asset, name.as_str())).sum::<Amount>();
+    let spot = if account.may(account_permission::SHORT_SALES) {
+        // The cash includes the proceeds of short sales, so the debts must count too.
+        let totals = Totals::of(views, account, quote);
+        totals.assets - totals.debts
+    } else {
+        views.market.assets().map(|(asset, name)| value_of(asset, name.as_str())).sum::<Amount>()
+    };
     let futures = views.market.wallets().map(|(asset, name)| value_of(asset, name)).sum::<Amount>();
     let wallets = [("Spot", spot), ("USDⓈ-M Futures", futures)];
     Ok(Json::objects(call.unit, wallets, |json, (name, total)| {
@@ -62,6 +70,41 @@ pub(super) fn wallet_balances(views: &Views, call: &Call<'_>) -> Result<String, 
         json.text_field("balance", &decimal(total));
         json.text_field("walletName", name);
     }))
+}
+
+/// The value of what an account holds and of what it owes, in one asset.
+#[derive(Default)]
+pub(super) struct Totals {
+    pub(super) assets: Amount,
+    pub(super) debts: Amount,
+}
+
+impl Totals {
+    pub(super) fn of(views: &Views, account: &Account, quote: &str) -> Totals {
+        let market = &views.market;
+        let mut totals = Totals::default();
+        for (asset, name) in market.assets() {
+            let stock = market.by_symbol(name.as_str()).filter(|found| found.is_stock());
+            let value_of = |amount| match stock {
+                _ if amount == Amount::ZERO => Amount::ZERO,
+                Some(stock) => {
+                    let in_currency = shares_value(stock, amount);
+                    value(market, in_currency, stock.definition.quote.as_str(), quote)
+                }
+                None => value(market, amount, name.as_str(), quote),
+            };
+            let balance = views.accounts.balance(account, asset);
+            totals.assets += value_of(balance.free + balance.locked);
+            totals.debts += value_of(views.accounts.short_sales.borrowed(account.id, asset));
+        }
+        totals
+    }
+}
+
+/// In the stock's currency, at the price that margin uses.
+fn shares_value(stock: &Instrument, shares: Amount) -> Amount {
+    let price = stock.last_price().unwrap_or(stock.definition.reference_price);
+    StockPosition::new(shares, price).value()
 }
 
 /// What has no price is worth 0.

@@ -7,6 +7,7 @@ mod holdings;
 pub(crate) mod identifiers;
 mod latency;
 mod lists;
+mod margin;
 pub(crate) mod order_params;
 pub(crate) mod orders;
 pub(crate) mod precision;

@@ -15,6 +15,7 @@ use protocol::rules::RULES_BNB;
 
 use super::holdings::{user_assets, wallet_balances};
 use super::identifiers::instrument;
+use super::margin::margin_account;
 use crate::expect::CommandResult;
 use crate::expect::Expect;
 use crate::order_handler::OrderHandler;
@@ -36,6 +37,7 @@ pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
     signed_query(Method::FundingAssets, &["asset", "needBtcValuation"], funding_assets),
     signed_query(Method::UserAssets, &["asset", "needBtcValuation"], user_assets),
     signed_query(Method::WalletBalances, &["quoteAsset"], wallet_balances),
+    signed(Method::MarginAccount, &[], &[], weight::<10>, Handler::Query(margin_account)),
     signed_query(Method::AccountStanding, &[], account_standing),
     signed_query(Method::EarnProducts, &["asset", "current", "size"], earn_rows),
     signed_query(Method::EarnPositions, &["asset", "productId", "current", "size"], earn_rows),
@@ -96,7 +98,7 @@ fn bnb_burn(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     Ok(bnb_burn_status(views.accounts.burns_bnb(call.account()?)))
 }
 
-/// There are no loans, so `interestBNBBurn` has no effect.
+/// No loan is paid for in BNB, so `interestBNBBurn` has no effect.
 fn set_bnb_burn(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let account = state.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
     let spot = call.params.boolean("spotBNBBurn")?;

@@ -118,6 +118,22 @@
         "418": { $ref: "#/components/responses/Banned" }
         "429": { $ref: "#/components/responses/TooMany" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /sapi/v1/margin/account:
+    get:
+      operationId: marginAccount
+      tags: [Other APIs]
+      summary: The balances and debts of an account that may sell short. Other accounts get -3003
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: object } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoSuchKey" }
+        "418": { $ref: "#/components/responses/Banned" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /sapi/v1/account/status:
     get:
       operationId: accountStanding

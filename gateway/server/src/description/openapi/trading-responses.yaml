@@ -360,6 +360,7 @@
         asset: { type: string }
         free: { $ref: "#/components/schemas/Decimal" }
         locked: { $ref: "#/components/schemas/Decimal" }
+        borrowed: { $ref: "#/components/schemas/Decimal", description: The debt. Only an account that may sell short has this field }
     Commission:
       type: object
       required: [symbol, standardCommission, specialCommission, taxCommission, discount]
