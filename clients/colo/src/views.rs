@@ -89,7 +89,7 @@ impl Views {
             }
             _ => {}
         }
-        if !self.accounts.is_of_contract_order(event) {
+        if !self.accounts.is_exempt_from_order_limits(event) {
             self.counts.apply(&self.rules, event, stamp);
         }
         self.market.apply(event, stamp);

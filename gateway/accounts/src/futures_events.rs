@@ -19,15 +19,22 @@ impl Accounts {
         self.contracts.get(instrument).is_some()
     }
 
-    /// Whether an event places or fills an order on a contract. It does not count toward spot's order limits.
+    /// Whether an event places or fills an order that does not count toward spot's order limits: one on a contract, or
+    /// a buy-in.
     #[inline]
-    pub fn is_of_contract_order(&self, event: &Event) -> bool {
-        match event {
-            Event::OrderFilled(it) => self.is_contract(it.instrument),
-            _ => event
-                .opened_order()
-                .is_some_and(|opened| self.is_contract(opened.request.instrument)),
-        }
+    pub fn is_exempt_from_order_limits(&self, event: &Event) -> bool {
+        let (account, instrument, order) = match event {
+            Event::OrderFilled(fill) => (fill.account, fill.instrument, fill.order),
+            _ if let Some(opened) = event.opened_order() => {
+                (opened.request.account, opened.request.instrument, opened.order)
+            }
+            _ => return false,
+        };
+        self.is_contract(instrument)
+            || self
+                .short_sales
+                .buy_in(account, instrument)
+                .is_some_and(|buy_in| buy_in.order == order)
     }
 
     /// Returns the algo order that placed an order, if there is one and it is kept.

@@ -50,7 +50,7 @@ impl Limits {
                 event,
                 Event::OrderFilled(_) | Event::OrderRenamed(_) | Event::RateLimitSet(_)
             );
-        counts && !accounts.is_of_contract_order(event)
+        counts && !accounts.is_exempt_from_order_limits(event)
     }
 
     pub fn apply(&mut self, event: &Event, stamp: Stamp) {
