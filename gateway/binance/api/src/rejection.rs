@@ -149,9 +149,6 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         R::DailyPriceLimit => {
             ApiError::new(rejected, "The price is outside of the daily price limit.")
         }
-        R::InitialMargin => {
-            ApiError::new(rejected, "Account has insufficient margin for requested action.")
-        }
         R::NotBorrowable => {
             ApiError::new(rejected, "The shares for this short sale cannot be borrowed.")
         }
@@ -174,16 +171,9 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         R::WouldMatchImmediately => {
             ApiError::new(rejected, "Order would immediately match and take.")
         }
-        R::InsufficientBalance => {
-            let mut advice = "add funds, as with `outcry deposit USDT=100000`, or give a new account more with --funds. A bot that sells all that it \
-                              has bought needs --fee-in-bnb"
-                .to_owned();
-            if kind == OrderKind::Market {
-                advice += ". A market buy for an auction holds funds for the highest price that it may pay, such as the upper daily \
-                           limit: buy less, or send a limit order";
-            }
+        // Clients such as ccxt know a lack of funds only by this text.
+        R::InsufficientBalance | R::InitialMargin => {
             ApiError::new(rejected, "Account has insufficient balance for requested action.")
-                .with_advice(&advice)
         }
         // An amend of an unknown order is reported as a rejected amend. Ids that belong to two different
         // orders have their own code only in queries (changelog 2025-04-08).

@@ -65,7 +65,14 @@ pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
 const fn reject_reason(order: &Order) -> &'static str {
     match (order.close_reason, order.refusal) {
         (Some(CloseReason::InsufficientBalance), _)
-        | (_, Some(RejectReason::InsufficientBalance)) => "INSUFFICIENT_BALANCES",
+        | (
+            _,
+            Some(
+                RejectReason::InsufficientBalance
+                | RejectReason::InitialMargin
+                | RejectReason::NotBorrowable,
+            ),
+        ) => "INSUFFICIENT_BALANCES",
         (_, Some(RejectReason::WouldTriggerImmediately)) => "STOP_PRICE_WOULD_TRIGGER_IMMEDIATELY",
         (_, Some(RejectReason::WouldMatchImmediately)) => "WOULD_MATCH_IMMEDIATELY",
         (_, Some(RejectReason::ListPrices)) => "OCO_BAD_PRICES",

@@ -13,6 +13,7 @@ mod endpoints;
 mod executions;
 mod expect;
 mod feeds;
+mod funds_advice;
 mod ids;
 mod listen_keys;
 mod market;

@@ -93,6 +93,7 @@ impl PendingRequest for PendingOrderRequest {
             }
         }
         if let Some(error) = error {
+            let error = self.sent.with_advice(error, events, state);
             return self.reply.send_measured(ApiResponse { result: Err(error), used }, measured);
         }
         let Some(result) = in_sbe else {

@@ -9,9 +9,10 @@ use gateway_core::state::rejections::RequestSummary;
 use gateway_core::state::request_ids::RequestId;
 use gateway_core::state::{CommandSender, ExecutedCommand, OrderCore, OrderState};
 use protocol::command::CancelNamedOrder;
-use protocol::{AccountId, CancelReplaceMode, Command, Stamp};
+use protocol::{AccountId, CancelReplaceMode, Command, Event, Stamp};
 
 use crate::expect::{CommandResult, Expect};
+use crate::funds_advice::funds_advice;
 use binance_api::console::record_failed_command;
 
 /// The facts about a command that are needed when its result arrives.
@@ -56,6 +57,22 @@ impl SentCommand {
     pub(crate) const fn sender(&self, received_at: Instant) -> CommandSender {
         let SentCommand { account, reservation, .. } = *self;
         CommandSender { account, reservation, numbers: None, received_at: Some(received_at) }
+    }
+
+    /// Adds the advice that depends on the order and on its account.
+    pub(crate) fn with_advice(
+        &self,
+        error: ApiError,
+        events: &[Event],
+        state: &OrderState,
+    ) -> ApiError {
+        if state.shared.request_log.is_none() {
+            return error;
+        }
+        match funds_advice(&self.summary, self.account, events, state) {
+            Some(advice) => error.with_advice(&advice),
+            None => error,
+        }
     }
 
     /// Records the result. `error` is that of the response, if the request failed.

@@ -265,6 +265,11 @@ impl RequestSummary {
         self.instrument
     }
 
+    /// The side and type of the new order, or of the first order of a list, which is the one that needs funds.
+    pub fn first_order(&self) -> Option<(Side, OrderKind)> {
+        self.details.as_ref().or(self.listed.first()).map(|order| (order.side, order.kind))
+    }
+
     /// Returns the summary as request parameters.
     pub fn parameters(&self, symbol: Option<&str>) -> Vec<(&'static str, String)> {
         let mut list = Vec::new();

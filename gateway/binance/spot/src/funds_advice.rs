@@ -1,0 +1,79 @@
+//! The next step after an order has lacked funds, margin or shares to borrow. Only the request log shows it.
+
+use gateway_core::state::OrderState;
+use gateway_core::state::rejections::RequestSummary;
+use protocol::command::account_permission;
+use protocol::{AccountId, Event, InstrumentDefinition, OrderKind, RejectReason, Side};
+
+/// Returns `None` if the command was rejected for another reason.
+#[cold]
+pub(crate) fn funds_advice(
+    request: &RequestSummary,
+    account: AccountId,
+    events: &[Event],
+    state: &OrderState,
+) -> Option<String> {
+    // In a cancel-replace, the rejection of the new order comes last.
+    let reason = events.iter().rev().find_map(|event| match event {
+        Event::CommandRefused(rejected) => Some(rejected.reason),
+        _ => None,
+    })?;
+    let definition = &state.market.instrument(request.instrument())?.definition;
+    let InstrumentDefinition { base, quote, .. } = definition;
+    let (side, kind) = request.first_order()?;
+    let may_sell_short = state.accounts.account(account)?.may(account_permission::SHORT_SALES);
+    Some(match reason {
+        RejectReason::InitialMargin => format!(
+            "the equity would not cover the initial margin of the positions and open orders: order less, cancel orders, \
+             or {}. `outcry explain` gives the figures",
+            deposit(quote.as_str(), CASH_EXAMPLE)
+        ),
+        RejectReason::NotBorrowable => format!(
+            "too little of {base} is left to borrow, it has no price yet, or the account's buy-in is pending: sell less, or \
+             later. `outcry explain` gives the figures"
+        ),
+        RejectReason::InsufficientBalance if side == Side::Sell => for_sale(definition),
+        RejectReason::InsufficientBalance => for_purchase(definition, kind, may_sell_short),
+        _ => return None,
+    })
+}
+
+const CASH_EXAMPLE: u32 = 100_000;
+const BASE_EXAMPLE: u32 = 1_000;
+
+fn for_sale(definition: &InstrumentDefinition) -> String {
+    let base = definition.base.as_str();
+    let deposit = deposit(base, BASE_EXAMPLE);
+    if definition.is_stock() {
+        return format!(
+            "the account lacks shares of {base}. To sell short, start with --short-sales, or give the account \
+             `short_sales = true`. Otherwise {deposit}"
+        );
+    }
+    format!(
+        "the account lacks {base}: {deposit}. A bot that sells all that it has bought needs --fee-in-bnb"
+    )
+}
+
+fn for_purchase(
+    definition: &InstrumentDefinition,
+    kind: OrderKind,
+    may_sell_short: bool,
+) -> String {
+    let quote = definition.quote.as_str();
+    let mut advice = format!("the account lacks {quote}: {}", deposit(quote, CASH_EXAMPLE));
+    if may_sell_short {
+        advice += ". Cash is lent only to close a short position";
+    }
+    if kind == OrderKind::Market {
+        advice += ". A market buy for an auction holds funds for the highest price that it may pay, such as the upper daily \
+                   limit: buy less, or send a limit order";
+    }
+    advice
+}
+
+fn deposit(asset: &str, amount: u32) -> String {
+    format!(
+        "add funds, as with `outcry deposit {asset}={amount}`, or give a new account more with --funds"
+    )
+}
