@@ -261,7 +261,7 @@ impl RestRequest<'_> {
             session: None,
         };
         let core = gateway.orders(self.thread);
-        let logged = log.begin(&core.state.accounts, core.state.now(), &received, params.pairs());
+        let logged = log.begin(&core.state, &received, params.pairs());
         drop(core);
         if let Some(logged) = logged {
             logged.finish(result);

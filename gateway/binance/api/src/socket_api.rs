@@ -353,12 +353,7 @@ impl Session<'_> {
             key: params.get("apiKey"),
             session: self.logged_on.map(|(caller, _)| caller.key),
         };
-        self.logged.set(log.begin(
-            &core.state.accounts,
-            core.state.now(),
-            &received,
-            params.pairs(),
-        ));
+        self.logged.set(log.begin(&core.state, &received, params.pairs()));
     }
 
     /// Returns the session's credentials, for a request that has none of its own.

@@ -15,6 +15,7 @@ const CLOSING_PARAMETERS: [&str; 2] = ["reduceOnly", "closePosition"];
 pub(super) fn of_request(
     method: Method,
     is_futures: bool,
+    is_for_stock: bool,
     key: Option<KeyKind>,
     params: &[(&str, &str)],
 ) -> Vec<Problem> {
@@ -27,6 +28,10 @@ pub(super) fn of_request(
     if method.kind() == Kind::ListenKey && !is_futures {
         let text = "Binance rejects requests for spot's listen keys".to_owned();
         found.push(Problem::new(KIND, text, "use userDataStream.subscribe.signature"));
+    }
+    // Binance has no stocks, so the bot is not meant for it.
+    if is_for_stock {
+        return found;
     }
     if OWN_METHODS.contains(&method) {
         found.push(extension(&format!("the request {}", method.label())));

@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use accounts::{Accounts, Key};
+use accounts::Key;
 use methods::{Kind, Method};
 use parking_lot::Mutex;
 use protocol::command::key_permission;
@@ -24,7 +24,7 @@ use crate::error::ApiError;
 use crate::json::Json;
 use crate::options::Options;
 use crate::secret_filter::{HIDDEN, SECRETS};
-use crate::state::Views;
+use crate::state::{OrderState, Views};
 use advice::Rejected;
 pub use advice::{NOTIONAL_ADVICE, Silence};
 use fills::Knowledge;
@@ -135,11 +135,11 @@ impl RequestLog {
     /// Returns `None` for a request that is left out.
     pub fn begin<'p>(
         self: &Arc<Self>,
-        accounts: &Accounts,
-        now: Stamp,
+        state: &OrderState,
         received: &Received<'_>,
         params: impl Iterator<Item = (&'p str, &'p str)>,
     ) -> Option<Box<LoggedRequest>> {
+        let accounts = &state.accounts;
         let named = received.key.map_or(received.session, |key| ApiKey::new(key).ok());
         let key = named.and_then(|key| accounts.keys.get(&key));
         if key.is_some_and(RequestLog::omits) {
@@ -153,8 +153,14 @@ impl RequestLog {
                 received.method,
                 Some(Method::Klines | Method::UiKlines | Method::ContinuousKlines)
             );
+        let instrument = symbol.and_then(|(_, symbol)| state.market.by_symbol(symbol));
+        let is_for_stock = match instrument {
+            Some(instrument) => instrument.is_stock(),
+            None => self.flags.example_stock.is_some(),
+        };
         let differences = received.method.map(|method| {
-            differences::of_request(method, received.is_futures, key.map(|key| key.kind), &params)
+            let key_kind = key.map(|key| key.kind);
+            differences::of_request(method, received.is_futures, is_for_stock, key_kind, &params)
         });
         Some(Box::new(LoggedRequest {
             log: Arc::clone(self),
@@ -169,7 +175,7 @@ impl RequestLog {
             symbol: symbol.map(|(_, symbol)| shown(symbol, NAME_LENGTH_MAX)),
             candles: is_for_candles.then(|| Wanted::of(&params)).flatten(),
             differences: differences.unwrap_or_default(),
-            received: now,
+            received: state.now(),
         }))
     }
 
