@@ -4,6 +4,7 @@ mod manual;
 mod order;
 mod order_options;
 mod random;
+mod short_sales;
 
 use std::path::PathBuf;
 

@@ -7,8 +7,8 @@ use protocol::fix_session::is_fix_connection;
 use protocol::futures::{AlgoRequest, ContractTerms, PositionSide};
 use protocol::instrument::filter;
 use protocol::{
-    Command, CommandPart, InstrumentDefinition, OrderKind, PegPrice, QuantityUnit, RejectReason,
-    Side, TimeInForce,
+    Command, CommandPart, InstrumentDefinition, OrderKind, OrderListKind, PegPrice, QuantityUnit,
+    RejectReason, Side, TimeInForce,
 };
 
 use super::facts::VenueFacts;
@@ -58,6 +58,24 @@ pub(super) fn requested_orders(command: &Command) -> Vec<RequestedOrder> {
         }
         Command::NewAlgoOrder(it) => vec![RequestedOrder::of_algo(&it.request)],
         _ => Vec::new(),
+    }
+}
+
+/// The order whose funds are checked. That is the first, unless the second order of an OCO needs more.
+pub(super) fn funded_order<'a>(
+    command: &Command,
+    orders: &'a [RequestedOrder],
+) -> Option<&'a RequestedOrder> {
+    let is_oco = matches!(command, Command::NewOrderList(list) if list.kind == OrderListKind::Oco);
+    let limit =
+        |order: &RequestedOrder| order.request.kind.is_limit().then_some(order.request.price);
+    match orders {
+        [first, second]
+            if is_oco && first.request.side == Side::Buy && limit(second) > limit(first) =>
+        {
+            Some(second)
+        }
+        _ => orders.first(),
     }
 }
 
@@ -144,6 +162,20 @@ impl Case<'_> {
         };
         let is_for_close = self.any(|order| order.request.time_in_force == TimeInForce::AtClose);
         (self.is_collecting() || is_for_close) && self.any(buys)
+    }
+
+    fn is_of_short_seller(&self) -> bool {
+        self.any(|order| self.facts.may_sell_short(order.request.account))
+    }
+
+    fn needs_margin(&self) -> bool {
+        self.is_of_short_seller() && self.definition.is_some_and(InstrumentDefinition::is_stock)
+    }
+
+    /// The orders of a list that need funds at once have the side of the first.
+    fn may_borrow_shares(&self) -> bool {
+        self.needs_margin()
+            && self.orders.first().is_some_and(|first| first.request.side == Side::Sell)
     }
 
     fn risk(&self, counts: impl Fn(&protocol::command::RiskLimits) -> bool) -> bool {
@@ -310,8 +342,13 @@ const BY_QUOTE: &[RejectReason] =
 
 const STATE: &[Check] = &[
     always("duplicate client order id", &[DuplicateClientOrderId]),
-    always("funds", &[InsufficientBalance]),
+    only("funds", &[InsufficientBalance], |case| !case.is_of_short_seller()),
     only("one step of the lot is affordable", BY_QUOTE, |it| it.is_by_quote()),
+    only("funds", &[InsufficientBalance], |case| {
+        case.is_of_short_seller() && !case.may_borrow_shares()
+    }),
+    only("shares to borrow", &[NotBorrowable], |case| case.may_borrow_shares()),
+    only("initial margin", &[InitialMargin], |case| case.needs_margin()),
     only("would trigger immediately", &[WouldTriggerImmediately], |it| it.has_contingent()),
     only("would match immediately", &[WouldMatchImmediately], |it| {
         it.any(|it| it.request.kind == OrderKind::LimitMaker)

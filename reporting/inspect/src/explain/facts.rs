@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::Engine;
 use marketdata::{History, Instrument, Market};
-use protocol::command::{AccountName, RiskLimits, VenueLimits};
+use protocol::command::{AccountName, RiskLimits, VenueLimits, account_permission};
 use protocol::futures::ContractDefinition;
 pub(super) use protocol::number::decimal as short;
+use protocol::short_sales::{LendingTerms, MarginCalled};
 use protocol::{
     AccountId, Amount, AssetId, Event, InstrumentDefinition, InstrumentId, OrderId, Price,
     Quantity, Side, Stamp,
@@ -41,6 +42,10 @@ pub(super) struct VenueFacts {
     icebergs: BTreeMap<OrderId, Iceberg>,
     /// The contracts, with their mark prices. `market` takes them for spot symbols.
     pub(super) contracts: BTreeMap<InstrumentId, (ContractDefinition, Price)>,
+    short_sellers: BTreeSet<AccountId>,
+    pub(super) lending_terms: BTreeMap<InstrumentId, LendingTerms>,
+    /// The latest one for each account and currency, as far as this pass has seen it.
+    pub(super) margin_calls: BTreeMap<(AccountId, AssetId), MarginCalled>,
     /// The instrument whose auction ends in this command.
     uncrossing: Option<InstrumentId>,
 }
@@ -58,6 +63,9 @@ impl VenueFacts {
             killed: BTreeSet::new(),
             icebergs: BTreeMap::new(),
             contracts: BTreeMap::new(),
+            short_sellers: BTreeSet::new(),
+            lending_terms: BTreeMap::new(),
+            margin_calls: BTreeMap::new(),
             uncrossing: None,
         };
         let mut events = Vec::new();
@@ -90,6 +98,15 @@ impl VenueFacts {
             }
             Event::AccountDefined(it) => {
                 self.accounts.insert(it.account, it.name);
+                if it.permissions & account_permission::SHORT_SALES == 0 {
+                    self.short_sellers.remove(&it.account);
+                } else {
+                    self.short_sellers.insert(it.account);
+                }
+            }
+            Event::LendingTermsSet(set) => _ = self.lending_terms.insert(set.instrument, set.terms),
+            Event::MarginCalled(call) => {
+                _ = self.margin_calls.insert((call.account, call.asset), *call)
             }
             Event::ContractDefined(it) => {
                 let mark = self.mark(it.instrument).unwrap_or(Price::ZERO);
@@ -226,6 +243,10 @@ impl VenueFacts {
     pub(super) fn kill_switch(&self, account: AccountId) -> Option<&'static str> {
         let venue = self.killed.contains(&AccountId::VENUE).then_some("the venue's");
         venue.or_else(|| self.killed.contains(&account).then_some("the account's"))
+    }
+
+    pub(super) fn may_sell_short(&self, account: AccountId) -> bool {
+        self.short_sellers.contains(&account)
     }
 
     // Names.

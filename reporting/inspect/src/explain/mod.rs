@@ -12,6 +12,7 @@ mod json;
 mod query;
 mod queue;
 mod search;
+mod short_sales;
 mod steps;
 mod text;
 mod timeline;

@@ -12,9 +12,10 @@ use protocol::futures::{
     AlgoAccepted, AlgoStatus, ContractOrderWithOptions, ContractTerms, NewContractOrder,
     OrderSource,
 };
+use protocol::short_sales::LoanCause;
 use protocol::*;
 
-use super::checks::{RequestedOrder, checks, requested_orders};
+use super::checks::{RequestedOrder, checks, funded_order, requested_orders};
 use super::facts::VenueFacts;
 use super::query::{Explanation, NoSuchOrder, OrderQuery};
 use super::timeline::CommandPosition;
@@ -246,6 +247,8 @@ impl Search {
     ) -> Vec<AuditTrail> {
         let mut begun = Vec::new();
         let (mut list, mut rejected, mut contract) = (None, None, ContractTerms::PLAIN);
+        let mut buy_in = None;
+        let mut loan = None;
         for (index, event) in self.events.iter().enumerate() {
             let (order, request, terms) = match event {
                 Event::OrderAccepted(it) => (it.order, &it.request, &OrderTerms::NONE),
@@ -262,6 +265,16 @@ impl Search {
                     contract = it.terms;
                     continue;
                 }
+                Event::BuyInSet(set) => {
+                    buy_in = Some(set);
+                    // An earlier loan was for a fee, or for another order.
+                    loan = None;
+                    continue;
+                }
+                Event::LoanChanged(changed) if changed.cause == LoanCause::Borrowed => {
+                    loan = Some(changed);
+                    continue;
+                }
                 Event::AlgoAccepted(it) => {
                     begun.extend(self.algo_trail(it, at, command));
                     continue;
@@ -273,6 +286,7 @@ impl Search {
             let contract = Some(std::mem::replace(&mut contract, ContractTerms::PLAIN))
                 .filter(|_| self.facts.contracts.contains_key(&request.instrument));
             let algo = contract.map(|it| it.algo).filter(|it| *it != AlgoId::NONE);
+            let own_loan = loan.take_if(|loan| loan.account == request.account);
             let has_placed_it = |it: &AuditTrail| it.algo.map(|it| it.algo) == algo;
             if self.wants(order, request) || algo.is_some() && self.trails.iter().any(has_placed_it)
             {
@@ -287,8 +301,14 @@ impl Search {
                             ..
                         })
                 );
-                if contract.is_none_or(|it| is_requested && it.source == OrderSource::Client) {
+                if let Some(buy_in) = buy_in.filter(|buy_in| buy_in.order == order) {
+                    trail.on_buy_in(buy_in, &self.facts);
+                } else if contract.is_none_or(|it| is_requested && it.source == OrderSource::Client)
+                {
                     trail.checks = checks(command, None, &self.facts);
+                }
+                if let Some(loan) = own_loan {
+                    trail.on_loan(loan, &self.facts);
                 }
                 trail.list = list.and_then(|list| list_of(&list, order));
                 trail.hold = locked.and_then(|locked| self.hold(index, request, locked));
@@ -362,7 +382,10 @@ impl Search {
         trail.phase = if tests { OrderPhase::Tested } else { OrderPhase::Rejected };
         let failed = rejected.filter(|_| !tests).map(|it| (it.part, it.reason));
         trail.checks = checks(command, failed, &self.facts);
-        self.add_values(&mut trail, requested, command.envelope());
+        let is_of_loan =
+            matches!(failed, Some((_, RejectReason::InitialMargin | RejectReason::NotBorrowable)));
+        let checked = if is_of_loan { funded_order(command, &orders)? } else { requested };
+        self.add_values(&mut trail, checked, command.envelope());
         Some(trail)
     }
 

@@ -255,6 +255,7 @@ impl AuditTrail {
                 if it.reason == CloseReason::Liquidation {
                     self.on_liquidation(applied);
                 }
+                self.expiry_cause = self.expiry_cause(it.reason, applied);
                 self.on_closed(it, at);
             }
             _ => {}

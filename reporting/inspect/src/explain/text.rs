@@ -60,13 +60,16 @@ fn write_entry(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
     let (sequence, time) = (entry.at.sequence, utc(entry.at.stamp));
     let source = trail.contract.filter(|it| it.source != OrderSource::Client);
     match source.map(|it| it.algo) {
+        None if trail.is_buy_in => {
+            writeln!(out, "  placed    by the exchange, to buy in a short position")?
+        }
         None => {}
         Some(AlgoId::NONE) => {
             writeln!(out, "  placed    by the exchange, to liquidate a position")?
         }
         Some(algo) => writeln!(out, "  placed    by algo order #{algo}")?,
     }
-    let asked = if source.is_some() { "during" } else { "asked" };
+    let asked = if source.is_some() || trail.is_buy_in { "during" } else { "asked" };
     writeln!(out, "  {asked:<10}command {sequence}, {time}, {}", entry.command)?;
     if !entry.words.is_empty() && entry.words != trail.headline {
         writeln!(out, "{INDENT}{}", entry.words)?;

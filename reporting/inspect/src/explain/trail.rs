@@ -97,6 +97,7 @@ pub(super) struct AuditTrail {
     pub(super) contract: Option<ContractTerms>,
     /// Present for an algo order. `request` is then the order that it would place.
     pub(super) algo: Option<AlgoAccepted>,
+    pub(super) is_buy_in: bool,
     pub(super) headline: String,
     pub(super) checks: Checks,
     /// The amount and asset of its initial hold.
@@ -124,6 +125,8 @@ pub(super) struct AuditTrail {
     pub(super) book_context: BookContext,
     /// The reason if it was rejected when it was to start working.
     pub(super) rejection: Option<RejectReason>,
+    /// Why it has expired, if more is known than its reason.
+    pub(super) expiry_cause: Option<String>,
     pub(super) indication: Option<IndicativeChanged>,
     pub(super) steps: Vec<Step>,
     pub(super) steps_left_out: u64,
@@ -150,6 +153,7 @@ impl AuditTrail {
             terms: *terms,
             contract: None,
             algo: None,
+            is_buy_in: false,
             headline: String::new(),
             checks: Checks::default(),
             hold: None,
@@ -170,6 +174,7 @@ impl AuditTrail {
             traded: TradeStats::default(),
             book_context: BookContext::default(),
             rejection: None,
+            expiry_cause: None,
             indication: None,
             steps: Vec::new(),
             steps_left_out: 0,

@@ -73,6 +73,8 @@ impl RejectionContext<'_> {
             RejectReason::InsufficientMargin => self.margin(),
             RejectReason::DuplicateClientOrderId => self.duplicate(it),
             RejectReason::InsufficientBalance => self.funds(it),
+            RejectReason::InitialMargin => self.initial_margin(it),
+            RejectReason::NotBorrowable => self.shares_to_borrow(it),
             RejectReason::OrderNotionalLimit
             | RejectReason::OpenOrdersLimit
             | RejectReason::DayQuantityLimit
@@ -379,6 +381,10 @@ impl RejectionContext<'_> {
         if !locked.is_zero() {
             values.push(("locked", short(locked)));
         }
+        let borrowed = self.engine.borrowed(it.account, asset);
+        if !borrowed.is_zero() {
+            values.push(("borrowed", short(borrowed)));
+        }
         let need = match (it.side, it.quantity_unit, it.kind.is_limit()) {
             (_, QuantityUnit::Quote, _) if it.side == Side::Sell => None,
             (Side::Sell, ..) | (_, QuantityUnit::Quote, _) => Some(it.quantity.into()),
@@ -396,6 +402,58 @@ impl RejectionContext<'_> {
             if !commission.is_zero() {
                 values.push(("of which commission", short(commission)));
             }
+        }
+        values
+    }
+
+    fn initial_margin(&self, order: &OrderRequest) -> Values {
+        let Some(margin) = self.engine.margin_with_order(order) else { return Vec::new() };
+        let rates = self.engine.margin_rates();
+        let currency = self.facts.paying(order.instrument, Side::Buy);
+        let mut values = vec![
+            ("equity", self.facts.money(margin.equity(), currency)),
+            ("cash", short(margin.cash)),
+            ("long value", short(margin.long_value)),
+            ("short value", short(margin.short_value)),
+            ("initial rate", short(Amount(rates.initial.into()))),
+        ];
+        // The price that a peg had is not known here.
+        if self.requested.terms.peg == PegPrice::None {
+            values.push(("value with this and the open orders", short(margin.exposure)));
+            values.push(("initial margin", short(margin.initial_margin(&rates))));
+        }
+        values
+    }
+
+    fn shares_to_borrow(&self, order: &OrderRequest) -> Values {
+        let OrderRequest { account, instrument, .. } = *order;
+        let shares = self.facts.paying(instrument, Side::Sell);
+        let mut values =
+            vec![("free", self.facts.money(self.engine.balance(account, shares).0, shares))];
+        if order.quantity_unit == QuantityUnit::Base {
+            values.push(("needed", short(order.quantity)));
+        }
+        let mut loans = Vec::new();
+        self.engine.describe_loans(&mut loans);
+        let mut lent = Amount::ZERO;
+        for event in &loans {
+            match event {
+                Event::LoanChanged(loan) if loan.asset == shares => lent += loan.borrowed,
+                Event::BuyInSet(buy_in)
+                    if (buy_in.account, buy_in.instrument) == (account, instrument) =>
+                {
+                    values.push(("pending buy-in", buy_in.cause.as_str().to_owned()));
+                }
+                _ => {}
+            }
+        }
+        values.push(("lent to all accounts", short(lent)));
+        let terms = self.facts.lending_terms.get(&instrument);
+        if let Some(terms) = terms.filter(|terms| terms.borrowable != Quantity::MAX) {
+            values.push(("borrowable", short(terms.borrowable)));
+        }
+        if self.facts.last(instrument).is_none() {
+            values.push(("last price", "none".to_owned()));
         }
         values
     }

@@ -88,6 +88,9 @@ fn against_limit(trail: &AuditTrail) -> String {
 }
 
 fn closed(trail: &AuditTrail, reason: CloseReason, facts: &VenueFacts) -> String {
+    if let Some(cause) = &trail.expiry_cause {
+        return cause.clone();
+    }
     let (_, name) = opposite(trail);
     match reason {
         CloseReason::Requested => "its owner had it canceled".to_owned(),
