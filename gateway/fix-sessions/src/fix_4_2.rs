@@ -20,11 +20,13 @@ pub(crate) const MARKET_ON_CLOSE: u8 = b'5';
 pub(crate) const LIMIT_ON_CLOSE: u8 = b'B';
 
 /// In FIX 4.2 an order expires only when its time is over. For these reasons it is canceled.
-const CANCELING_REASONS: [CloseReason; 4] = [
+const CANCELING_REASONS: [CloseReason; 6] = [
     CloseReason::ImmediateOrCancel,
     CloseReason::FillOrKill,
     CloseReason::NoLiquidity,
     CloseReason::Exchange,
+    CloseReason::MarginCall,
+    CloseReason::Recall,
 ];
 
 /// FIX 4.2 ends with this tag.

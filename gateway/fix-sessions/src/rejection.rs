@@ -42,6 +42,7 @@ impl Rejection {
             (_, Some(R::MarketClosed | R::KillSwitch)) => 2,
             (TOO_MANY_ORDERS, _) => 3,
             (_, Some(R::InsufficientBalance | R::MaxPosition | R::MaxNumOrders)) => 3,
+            (_, Some(R::InitialMargin | R::NotBorrowable)) => 3,
             (_, Some(R::OrderNotionalLimit | R::OpenOrdersLimit | R::DayQuantityLimit)) => 3,
             (_, Some(R::NoOpeningAuction | R::NoClosingAuction | R::InvalidExpireDate)) => 4,
             (_, Some(R::NotInAuction | R::NoTradingDays)) => 11,

@@ -5,6 +5,7 @@ use fix::{Fields, Message, tag};
 use marketdata::Market;
 use protocol::command::{ClientOrderId, ReplaceOrder};
 use protocol::event::{CommandBegan, OrderFilled};
+use protocol::short_sales::BuyInCause;
 use protocol::{
     AccountId, Amount, CloseReason, Event, ExecutionId, OrderId, OrderKind, OrderStatus, Price,
     Quantity, Record, SCALE, ShortSale, Side, TimeInForce,
@@ -202,7 +203,21 @@ impl Reporter<'_> {
             fields.text(tag::TEXT, reason.as_str());
         } else if let Some(reason) = order.close_reason.filter(|it| *it != CloseReason::Requested) {
             fields.text(tag::TEXT, reason.as_str());
+        } else if let Some(text) = self.buy_in_text(order, change) {
+            fields.text(tag::TEXT, text);
         }
+    }
+
+    /// No request of the client has caused a buy-in, so its reports say what has.
+    fn buy_in_text(&self, order: &Order, change: &Change<'_>) -> Option<&'static str> {
+        if order.kind != OrderKind::Market || change.exec_type == exec_type::ORDER_STATUS {
+            return None;
+        }
+        let buy_in = self.accounts.short_sales.buy_in(order.account, order.instrument);
+        Some(match buy_in.filter(|buy_in| buy_in.order == order.id)?.cause {
+            BuyInCause::MarginCall => "buy-in after a margin call",
+            BuyInCause::Recall => "buy-in of recalled shares",
+        })
     }
 
     fn write_fill(&self, fill: &OrderFilled, fields: &mut impl ReportFields) {

@@ -2,13 +2,16 @@
 
 use std::borrow::Cow;
 
+use accounts::Accounts;
 use fix::{Message, Reject, RejectReason, Version, msg_type, tag};
 use marketdata::Market;
-use protocol::command::{CustomerAccount, OrderDetails};
+use protocol::command::{CustomerAccount, OrderDetails, account_permission};
 use protocol::fix_session::FixSessionAction;
 use protocol::number::decimal as decimal_text;
 use protocol::rules::{RULES_FIX_CLIENTS, RULES_TRADING_DAYS};
-use protocol::{OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, TimeInForce};
+use protocol::{
+    AccountId, OrderKind, Price, Quantity, SECOND_NS, ShortSale, Side, Text, TimeInForce,
+};
 
 use crate::fix_4_2::{LIMIT_ON_CLOSE, MARKET_ON_CLOSE};
 use crate::market_status::StatusRequest;
@@ -195,11 +198,22 @@ pub enum RequestKind<'a> {
 }
 
 impl RequestKind<'_> {
-    /// Fits an order to what its instrument and the rules in force offer. Call it before the request is run.
+    /// Fits an order to what its instrument, its account and the rules in force offer. Call it before the request is run.
     #[inline]
-    pub fn adapt(&mut self, message: &Message<'_>, market: &Market, rules_version: u32) {
+    pub fn adapt(
+        &mut self,
+        message: &Message<'_>,
+        market: &Market,
+        accounts: &Accounts,
+        account: AccountId,
+        rules_version: u32,
+    ) {
+        let may_sell_short = || {
+            accounts.account(account).is_some_and(|own| own.may(account_permission::SHORT_SALES))
+        };
         if matches!(self, RequestKind::New(_) | RequestKind::Modify(_))
             && let Err(rejection) = unsupported_fields::check_for_symbol(message, market)
+                .and_then(|()| unsupported_fields::check_locate(message, market, may_sell_short))
         {
             *self = RequestKind::Rejected(rejection);
         }

@@ -26,7 +26,11 @@ impl RequestIds {
     ) -> Outgoing {
         let translated = order.filter(|_| self.version == Version::Fix42).map(fix_4_2::order);
         let order = translated.as_ref().or(order);
-        let text = format!("{} {}", rejection.code, rejection.text);
+        let mut text = format!("{} {}", rejection.code, rejection.text);
+        // Binance's text is the same as for a lack of funds.
+        if rejection.reason == Some(RejectReason::InitialMargin) {
+            text += " The equity would not cover the initial margin.";
+        }
         let mut response = match self.msg_type {
             msg_type::NEW_ORDER_SINGLE => self.rejected_order(rejection, order, connection),
             msg_type::ORDER_CANCEL_REQUEST | msg_type::ORDER_CANCEL_REPLACE_REQUEST => {

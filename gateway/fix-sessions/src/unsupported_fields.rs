@@ -16,6 +16,7 @@ const SETTL_TYPE: u32 = 63;
 const ALLOC_ACCOUNT: u32 = 79;
 const ALLOC_QTY: u32 = 80;
 const MIN_QTY: u32 = 110;
+const LOCATE_REQD: u32 = 114;
 const SETTL_CURRENCY: u32 = 120;
 const SECURITY_TYPE: u32 = 167;
 const ALLOC_SETTL_CURRENCY: u32 = 736;
@@ -165,6 +166,35 @@ pub(crate) fn check_for_symbol(message: &Message<'_>, market: &Market) -> Result
         if message.get(tag).is_some() {
             check_values(message, tag, market)?;
         }
+    }
+    Ok(())
+}
+
+/// With LocateReqd Y, the broker is responsible for finding the shares of a short sale. The exchange does that only by
+/// lending them. `may_sell_short` is called only for such an order.
+#[inline]
+pub(crate) fn check_locate(
+    message: &Message<'_>,
+    market: &Market,
+    may_sell_short: impl FnOnce() -> bool,
+) -> Result<(), Rejection> {
+    if !matches!(message.get(tag::SIDE), Some(b"5" | b"6"))
+        || message.get(LOCATE_REQD) != Some(b"Y")
+    {
+        return Ok(());
+    }
+    let symbol = message.text(tag::SYMBOL).ok().flatten().unwrap_or_default();
+    // The order's checks reject an unknown symbol.
+    let Some(instrument) = market.by_symbol(symbol) else { return Ok(()) };
+    if !instrument.is_stock() {
+        return Err(Rejection::unsupported(
+            "LocateReqd (114) must be N, because only stocks are lent.",
+        ));
+    }
+    if !may_sell_short() {
+        return Err(Rejection::unsupported(
+            "LocateReqd (114) Y needs an account with short_sales = true. Send N to sell the account's own shares.",
+        ));
     }
     Ok(())
 }

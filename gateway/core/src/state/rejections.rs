@@ -265,7 +265,7 @@ impl RequestSummary {
         self.instrument
     }
 
-    /// The side and type of the new order, or of the first order of a list, which is the one that needs funds.
+    /// The side and type of the new order, or of the first order of a list.
     pub fn first_order(&self) -> Option<(Side, OrderKind)> {
         self.details.as_ref().or(self.listed.first()).map(|order| (order.side, order.kind))
     }

@@ -146,7 +146,8 @@ impl TradingSession {
             self.flush(core, true);
             return Ok(message.error.as_ref().map(|_| Fault::Invalid));
         };
-        request.kind.adapt(message, &core.state.market, core.state.rules_version);
+        let OrderState { market, accounts, rules_version, .. } = &core.state;
+        request.kind.adapt(message, market, accounts, state.connection.account, *rules_version);
         let ids = state.recent.ids_of(message);
         let obstacle = if state.recent.is_in_flight(ids) {
             state.has_waiting_message = true;
@@ -187,9 +188,10 @@ impl TradingSession {
         let mut state = self.shared().lock();
         let request = state.connection.handle_message(message, clocks(core, received_at));
         let fault = request.and_then(|mut request| {
-            request.kind.adapt(message, &core.state.market, core.state.rules_version);
-            let views = &view_core.views;
             let account = state.connection.account;
+            let OrderState { market, accounts, rules_version, .. } = &core.state;
+            request.kind.adapt(message, market, accounts, account, *rules_version);
+            let views = &view_core.views;
             let orders = connections.store.orders(account, &views.accounts, &views.market);
             let context = Context { requester: &self.requester, views, orders };
             orders::run(core, &context, &mut state, message, request, received_at)

@@ -190,7 +190,14 @@ impl Cluster {
         };
         let (node, message) = (*node, Message::parse(&bytes));
         if let Some(Request { ids, mut kind }) = connection.handle_message(&message, clocks) {
-            kind.adapt(&message, &self.nodes[node].market, RULES_VERSION);
+            let node_state = &self.nodes[node];
+            kind.adapt(
+                &message,
+                &node_state.market,
+                &node_state.accounts,
+                connection.account,
+                RULES_VERSION,
+            );
             let envelope = (connection.id.number, connection.received());
             match kind {
                 RequestKind::Status(it) => connection
