@@ -79,6 +79,7 @@ mod requests;
 mod responses;
 mod sbe_responses;
 mod sessions;
+mod short_sale_apis;
 mod short_sale_settings;
 mod shutdown;
 mod socket;
