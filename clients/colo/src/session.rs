@@ -11,8 +11,8 @@ use bus::{Bus, CancelOnDisconnect, EventReader, ExternalProducer, Slot};
 use marketdata::Market;
 use protocol::command::{CancelAllOrders, CancelOrder, NewOrder, OrderRequest, key_permission};
 use protocol::{
-    AccountId, ApiKey, CancelRestrictions, Command, Envelope, Event, InstrumentId, OrderId, Price,
-    Quantity, SECOND_NS, Side, Stamp,
+    AccountId, Amount, ApiKey, AssetId, CancelRestrictions, Command, Envelope, Event, InstrumentId,
+    OrderId, Price, Quantity, SECOND_NS, Side, Stamp,
 };
 
 use crate::admit::Admission;
@@ -114,6 +114,11 @@ impl Session {
     /// Balances and the ids of open orders, as of the last poll.
     pub fn account(&self) -> &Account {
         self.views.accounts.account(self.account).expect("no account is ever removed")
+    }
+
+    /// What the account owes of this asset, as of the last poll. It is not part of the balance.
+    pub fn borrowed(&self, asset: AssetId) -> Amount {
+        self.views.accounts.short_sales.borrowed(self.account, asset)
     }
 
     /// Returns an order of the account that is open or was closed recently.

@@ -342,3 +342,13 @@ fn the_advice_names_what_an_order_lacks_and_a_stocks_features_are_no_problem() {
         assert!(listed.contains(advice), "{fields}: {listed}");
     }
 }
+
+#[test]
+fn a_co_located_program_sees_its_debt() {
+    let (folder, server) = exchange();
+    sell_short(&server);
+    let session =
+        colo::Session::open(folder.path().join("data"), &server.demo_key("A").key).unwrap();
+    let shares = session.market().by_symbol("ACME").unwrap().base;
+    assert_eq!(session.borrowed(shares).0, 300 * SHARE);
+}
