@@ -19,6 +19,10 @@ borrowable = 1000
 [margin]
 initial = "60%"
 
+[fees.account.carol]
+maker = 0
+taker = 0
+
 [[account]]
 name = "carol"
 short_sales = true
