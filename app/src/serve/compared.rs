@@ -100,7 +100,8 @@ pub(super) fn flags(args: &Serve, markets: &Markets) -> Vec<(&'static str, Optio
         ("no-bots", args.no_bots),
         ("fee-in-bnb", account.fee_in_bnb),
         ("hedge-mode", account.hedge_mode),
-        ("short-sales", account.short_sales),
+        // Without the demo, it only shapes a new `stocks.toml`.
+        ("short-sales", account.short_sales && args.demo),
         ("futures", markets.futures),
         ("intraday", markets.prices.intraday),
         ("mirror-bots", markets.mirror_bots),
