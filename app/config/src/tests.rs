@@ -166,7 +166,7 @@ fn an_error_in_a_file_is_reported_with_its_location() {
         "x = 1",
         "t.toml:1:1: unknown key `x` in the file; allowed: server, tls, data, log, \
          threads, limits, cluster, standby, admin, history, latency, feed, fanout, itch, fix, report, faults, synthetic, demo, venue, instrument_defaults, instrument, contract, \
-         mirror, account, deposit, fees, rate_limit, risk, fault",
+         mirror, account, deposit, fees, margin, rate_limit, risk, fault",
     );
     check(
         "[log]\ndurability = \"fast\"",

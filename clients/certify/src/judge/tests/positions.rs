@@ -191,7 +191,7 @@ fn a_position_that_follows_another_at_once_has_its_own_limit() {
 fn a_short_that_the_account_allows_fails_only_if_its_owner_forbids_it() {
     let outcome = |check, is_stated, is_filled| {
         let mut script = Script::new();
-        sell(buy(&mut script).expect("long").wait(1_000), 300);
+        sell(script.expect("long").wait(1_000), 100);
         if is_filled {
             script.fill(2);
         }
