@@ -124,18 +124,18 @@ export class Account {
    */
   async _storedName(symbol) {
     if (symbol.includes(':')) return this._contract(symbol);
-    return symbol.includes('/') ? ((await this.#stock(symbol)) ?? apiSymbol(symbol)) : symbol;
+    return symbol.includes('/') ? ((await this.#stock(symbol))?.symbol ?? apiSymbol(symbol)) : symbol;
   }
 
   /**
-   * The stored name of a stock, given that or the spelling of ccxt; undefined for any other symbol.
-   * @param {string} symbol
+   * Finds a stock by its symbol, the name of its shares, or the spelling of ccxt.
+   * @param {string} name
    */
-  async #stock(symbol) {
-    const [base = ''] = symbol.split('/');
-    if ((await this.server._instruments()).every((known) => known.symbol !== base)) return undefined;
-    const currency = (await this.server._stocks()).get(base);
-    return currency && [base, `${base}/${currency}`].includes(symbol) ? base : undefined;
+  async #stock(name) {
+    const stocks = [...(await this.server._stocks()).values()];
+    return stocks.find(({ symbol, baseAsset, quoteAsset }) =>
+      [symbol, baseAsset, `${baseAsset}/${quoteAsset}`].includes(name),
+    );
   }
 
   /**
@@ -268,16 +268,16 @@ export class Account {
   }
 
   /**
-   * @param {string} stock
+   * @param {import('./server.js').Stock} stock
    * @param {string} [side]
    */
   async #stockPosition(stock, side) {
     // One response has the balance and the debt of the same moment.
-    const shares = (await this.#adminBalances()).find((balance) => balance.asset === stock);
+    const shares = (await this.#adminBalances()).find((balance) => balance.asset === stock.baseAsset);
     const borrowed = units(shares?.borrowed ?? 0);
     const quantity = units(shares?.free ?? 0) + units(shares?.locked ?? 0) - borrowed;
     if (quantity === 0n || side === (quantity > 0n ? 'SHORT' : 'LONG')) return undefined;
-    return { symbol: stock, quantity: decimal(quantity), borrowed: decimal(borrowed) };
+    return { symbol: stock.symbol, quantity: decimal(quantity), borrowed: decimal(borrowed) };
   }
 
   /**

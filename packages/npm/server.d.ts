@@ -3,13 +3,20 @@ import { Exchange } from './exchange.js';
 import { Extras } from './extras.js';
 import { Process } from './process.js';
 export type Funds = import('./account.js').Funds;
+export type Contract = {
+    apiSymbol: string;
+    wallet: string;
+};
 export type Instrument = {
     symbol: string;
+    isStock?: boolean;
     tradingDay?: object;
-    contract?: {
-        apiSymbol: string;
-        wallet: string;
-    };
+    contract?: Contract;
+};
+export type Stock = {
+    symbol: string;
+    baseAsset: string;
+    quoteAsset: string;
 };
 export type ExchangeOptions = {
     /**
@@ -161,17 +168,17 @@ export declare class Running {
      */
     keepData(): string | undefined;
     /** The futures contracts, by their stored names. */
-    _contracts(): Promise<Map<string, {
-        apiSymbol: string;
-        wallet: string;
-    }>>;
+    _contracts(): Promise<Map<string, Contract>>;
     /**
      * The instruments as they were at the first call, so their statuses and prices may be old.
      * @returns {Promise<Instrument[]>}
      */
     _instruments(): Promise<Instrument[]>;
-    /** The currency of each stock. A stock is a spot symbol that has the name of its base asset. */
-    _stocks(): Promise<Map<string, string>>;
+    /**
+     * The stocks, by their symbols.
+     * @returns {Promise<Map<string, Stock>>}
+     */
+    _stocks(): Promise<Map<string, Stock>>;
     _secondCounterparty(): Promise<Account>;
     _program(): string;
     /** @param {string} token of the process that replaces the previous one */

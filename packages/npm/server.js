@@ -16,7 +16,9 @@ import { FLAGS, playedStocks, recordingArguments } from './recording.js';
 import { checkNames, configuration } from './venue.js';
 
 /** @typedef {import('./account.js').Funds} Funds */
-/** @typedef {{ symbol: string, tradingDay?: object, contract?: { apiSymbol: string, wallet: string } }} Instrument */
+/** @typedef {{ apiSymbol: string, wallet: string }} Contract */
+/** @typedef {{ symbol: string, isStock?: boolean, tradingDay?: object, contract?: Contract }} Instrument */
+/** @typedef {{ symbol: string, baseAsset: string, quoteAsset: string }} Stock */
 
 /**
  * @typedef {object} ExchangeOptions
@@ -58,7 +60,7 @@ export class Running {
   #partner;
   /** @type {Instrument[] | undefined} */
   #instruments;
-  /** @type {Map<string, string> | undefined} */
+  /** @type {Map<string, Stock> | undefined} */
   #stocks;
   /** @type {Set<Exchange>} */
   _exchanges = new Set();
@@ -184,7 +186,7 @@ export class Running {
   async #defaultFunds(maySellShort) {
     if (!maySellShort && !(await this._isStockExchange())) return FUNDS;
     const stocks = await this._stocks();
-    const cash = [...stocks.values()].map((currency) => [currency, STOCK_CASH]);
+    const cash = [...stocks.values()].map((stock) => [stock.quoteAsset, STOCK_CASH]);
     const shares = Object.entries(STOCK_SHARES).filter(([stock]) => stocks.has(stock));
     return Object.fromEntries(maySellShort ? cash : [...shares, ...cash]);
   }
@@ -264,14 +266,19 @@ export class Running {
     return (this.#instruments ??= await this._admin('GET', 'instruments'));
   }
 
-  /** The currency of each stock. A stock is a spot symbol that has the name of its base asset. */
+  /**
+   * The stocks, by their symbols.
+   * @returns {Promise<Map<string, Stock>>}
+   */
   async _stocks() {
     if (this.#stocks) return this.#stocks;
+    const names = new Set((await this._instruments()).filter((known) => known.isStock).map((known) => known.symbol));
+    if (names.size === 0) return new Map();
     // Request weight is counted per connection, and no test should have to share it.
-    /** @type {{ symbols: { symbol: string, baseAsset: string, quoteAsset: string }[] }} */
+    /** @type {{ symbols: Stock[] }} */
     const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', { connection: 'close' });
-    const stocks = symbols.filter((known) => known.symbol === known.baseAsset);
-    return (this.#stocks = new Map(stocks.map((stock) => [stock.symbol, stock.quoteAsset])));
+    const stocks = symbols.filter((known) => names.has(known.symbol));
+    return (this.#stocks = new Map(stocks.map((stock) => [stock.symbol, stock])));
   }
 
   _secondCounterparty() {

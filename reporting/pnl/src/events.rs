@@ -103,6 +103,9 @@ impl EventTracker {
             Event::InstrumentDefined(it) => {
                 let symbol = it.definition.symbol.as_str();
                 self.tracker.define_symbol(it.instrument, symbol, it.base, it.quote);
+                if it.definition.is_stock() {
+                    self.tracker.define_stock(it.instrument);
+                }
             }
             Event::AccountDefined(it) if it.name.as_str() == self.name => {
                 self.account = Some(it.account);
@@ -127,7 +130,7 @@ impl EventTracker {
                 self.stocks.insert(set.instrument);
             }
             Event::TradingDaySet(set) if set.current().is_some() => {
-                self.tracker.define_trading_days(set.instrument);
+                self.tracker.define_stock(set.instrument);
             }
             // Before such a stock opens, its book has only local orders, which say nothing about its price.
             Event::SyntheticBookSet(set) if self.stocks.contains(&set.instrument) => {

@@ -145,8 +145,8 @@ impl Tracker {
         });
     }
 
-    /// Declares that a symbol has trading days, which makes it a stock even if it is named like a pair.
-    pub fn define_trading_days(&mut self, id: InstrumentId) {
+    /// Declares a symbol to be a stock, even if it is named like a pair.
+    pub fn define_stock(&mut self, id: InstrumentId) {
         if let Some(pair) = self.prices.pairs.get_mut(&id) {
             pair.is_stock = true;
         }

@@ -56,15 +56,15 @@ def test_each_days_report_has_the_bots_balances_through_fees_a_recall_and_a_marg
     flags = ["--fee", "0.1%", "--data", data, "--set", "report.enabled=true", "--report", page]
     evenings = []
     with backtest(binary, path, *SHORT, *flags) as test:
-        admin(test, "PUT", "instruments/ACME/lending", borrowFee="0.36")
+        admin(test, "PUT", "instruments/ACMEUSD/lending", borrowFee="0.36")
         for day in range(8):
             test.run(time_ms(day, 17))
             if day == 0:
-                test.order("ACME", 10)
+                test.order("ACMEUSD", 10)
             elif day == 1:
-                test.order("ACME", -360)
+                test.order("ACMEUSD", -360)
             elif day == 3:
-                admin(test, "POST", "instruments/ACME/recall", quantity="50")
+                admin(test, "POST", "instruments/ACMEUSD/recall", quantity="50")
             test.run(time_ms(day, 23))
             evenings.append(net_balances(test))
         result = test.finish()
@@ -86,7 +86,7 @@ def test_each_days_report_has_the_bots_balances_through_fees_a_recall_and_a_marg
     assert abs(sum(Decimal(trade["profit"]) for trade in result["tradeList"]) - Decimal(result["profit"])) < 1e-6
     assert Decimal(result["return"]) < -1
     assert {fill.get("buyIn") for fill in result["fillList"]} == {None, "RECALL", "MARGIN_CALL"}
-    assert re.search(r"margin calls.* 2 buy-ins, first in ACME at 2024-03-14", " ".join(result["warnings"]))
+    assert re.search(r"margin calls.* 2 buy-ins, first in ACMEUSD at 2024-03-14", " ".join(result["warnings"]))
     assert "2 buy-ins" in page.read_text()
 
 
@@ -96,10 +96,10 @@ def test_a_database_that_begins_at_a_snapshot_has_the_debts(binary, tmp_path):
     flags = ["--data", data, *(f"--set={setting}" for setting in settings)]
     with backtest(binary, write(tmp_path, list(range(50, 60))), *SHORT, *flags) as test:
         test.run(time_ms(0, 17))
-        test.order("ACME", -100)
+        test.order("ACMEUSD", -100)
         # These fill the first segment of the log, so that retention removes it.
         for _ in range(400):
-            test.order("ACME", 1, type="LIMIT", timeInForce="IOC", price="49")
+            test.order("ACMEUSD", 1, type="LIMIT", timeInForce="IOC", price="49")
         test.finish()
     # A backtest keeps its whole log, but the final snapshot of a simulation applies retention.
     subprocess.run([binary, "simulate", "--commands", "1", *flags], check=True)
@@ -124,7 +124,7 @@ def test_what_a_short_owes_is_named(binary, tmp_path, column, after, value, expe
     path = write(tmp_path, [50] * 5 + [after] * 5, **{column: [usual] * 5 + [value] + [usual] * 4})
     with backtest(binary, path, *SHORT) as test:
         test.run(time_ms(1, 17))
-        test.order("ACME", -100)
+        test.order("ACMEUSD", -100)
         warnings = " ".join(test.finish()["warnings"])
     assert expected in warnings
     assert "lacks" not in warnings

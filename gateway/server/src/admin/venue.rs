@@ -89,6 +89,9 @@ impl Admin<'_> {
                     if !core.views.controls.calendar(instrument.id).used_entries().is_empty() {
                         json.flag_field("hasCalendar", true);
                     }
+                    if instrument.is_stock() && instrument.contract.is_none() {
+                        json.flag_field("isStock", true);
+                    }
                     if instrument.is_delisted {
                         json.flag_field("isDelisted", true);
                     }

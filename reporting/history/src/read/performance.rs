@@ -438,8 +438,9 @@ impl Day<'_> {
         let mut carried = Vec::new();
         for stock in symbols {
             let only = format!("symbol = {} ORDER BY day LIMIT 1", quoted(&stock.name));
-            if !self.rows(&TRADING_DAYS, &only, |_| Some(()))?.is_empty() {
-                self.tracker.define_trading_days(stock.id);
+            let has_trading_days = !self.rows(&TRADING_DAYS, &only, |_| Some(()))?.is_empty();
+            if has_trading_days || ever_owed.contains(&stock.base) {
+                self.tracker.define_stock(stock.id);
             } else if self.assets.get(&stock.name) != Some(&stock.base) {
                 continue;
             }

@@ -82,9 +82,11 @@ pub(super) struct Totals {
 impl Totals {
     pub(super) fn of(views: &Views, account: &Account, quote: &str) -> Totals {
         let market = &views.market;
+        let stocks = market.instruments().filter(|instrument| instrument.is_stock());
+        let stocks = BTreeMap::from_iter(stocks.map(|stock| (stock.base, stock)));
         let mut totals = Totals::default();
         for (asset, name) in market.assets() {
-            let stock = market.by_symbol(name.as_str()).filter(|found| found.is_stock());
+            let stock = stocks.get(&asset);
             let value_of = |amount| match stock {
                 _ if amount == Amount::ZERO => Amount::ZERO,
                 Some(stock) => {

@@ -310,6 +310,7 @@
         symbol: { $ref: "#/components/schemas/Symbol" }
         status: { type: string }
         hasCalendar: { type: boolean, description: Left out if it has none }
+        isStock: { type: boolean, description: Left out if it is none }
         isDelisted: { type: boolean, description: Left out if it is listed }
         tradingDay: { $ref: "#/components/schemas/TradingDayState" }
         generatedPrice: { $ref: "#/components/schemas/Decimal" }

@@ -9,7 +9,7 @@ import secrets
 import time
 from collections.abc import Mapping
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 from urllib.parse import urlencode
 
 from outcry.testing.amounts import Number, text
@@ -25,6 +25,14 @@ FUNDS: Mapping[str, Number] = {"BTC": 10, "ETH": 100, "LTC": 1000, "USDT": 1_000
 PAGE_LENGTH = 1000
 _FUTURES_PATHS = {"myTrades": "userTrades"}
 _NAME_FIELDS = ("account", "asset", "quote", "symbol")
+
+
+class Stock(NamedTuple):
+    """A recorded stock may be named like a pair, so its symbol can differ from the name of its shares."""
+
+    symbol: str
+    shares: str
+    currency: str
 
 
 class Account:
@@ -88,15 +96,17 @@ class Account:
         """Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME."""
         if ":" in symbol:
             return self._contract(symbol)
-        return (self._stock(symbol) or api_symbol(symbol)) if "/" in symbol else symbol
+        if "/" not in symbol:
+            return symbol
+        stock = self._stock(symbol)
+        return stock.symbol if stock else api_symbol(symbol)
 
-    def _stock(self, symbol: str) -> str | None:
-        """The stored name of a stock, given that or the spelling of ccxt; None for any other symbol."""
-        base = symbol.partition("/")[0]
-        if all(known["symbol"] != base for known in self.server._instruments()):
-            return None
-        currency = self.server._stocks().get(base)
-        return base if currency and symbol in (base, f"{base}/{currency}") else None
+    def _stock(self, name: str) -> Stock | None:
+        """Finds a stock by its symbol, the name of its shares, or the spelling of ccxt."""
+        for stock in self.server._stocks().values():
+            if name in (stock.symbol, stock.shares, f"{stock.shares}/{stock.currency}"):
+                return stock
+        return None
 
     def _contract(self, symbol: str) -> str:
         """The stored name of a contract, given that, its symbol on `/fapi`, or the spelling of ccxt."""
@@ -180,15 +190,15 @@ class Account:
             raise ValueError(f'the account is both long and short in {symbol}: pass side="LONG" or side="SHORT"')
         return _with_decimals(found[0]) if found else None
 
-    def _stock_position(self, stock: str, side: str | None) -> dict[str, Any] | None:
+    def _stock_position(self, stock: Stock, side: str | None) -> dict[str, Any] | None:
         # One response has the balance and the debt of the same moment.
         balances = self._admin("GET", f"accounts/{escaped(self.name)}")["balances"]
-        shares: Mapping[str, str] = next((balance for balance in balances if balance["asset"] == stock), {})
+        shares: Mapping[str, str] = next((balance for balance in balances if balance["asset"] == stock.shares), {})
         borrowed = Decimal(shares.get("borrowed", 0))
         quantity = Decimal(shares.get("free", 0)) + Decimal(shares.get("locked", 0)) - borrowed
         if quantity == 0 or side == ("SHORT" if quantity > 0 else "LONG"):
             return None
-        return {"symbol": stock, "quantity": quantity, "borrowed": borrowed}
+        return {"symbol": stock.symbol, "quantity": quantity, "borrowed": borrowed}
 
     def set_position(
         self,

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 from outcry import binary
 from outcry.testing import recording, venue
-from outcry.testing.account import FUNDS, Account
+from outcry.testing.account import FUNDS, Account, Stock
 from outcry.testing.amounts import Number
 from outcry.testing.clock import Duration, Speed, Time
 from outcry.testing.connection import Connection, escaped
@@ -45,7 +45,7 @@ class Running:
         self._exchanges: list[Exchange] = []
         self._market_number = 0
         self._known_instruments: list[dict[str, Any]] | None = None
-        self._known_stocks: dict[str, str] | None = None
+        self._known_stocks: dict[str, Stock] | None = None
         self._partner: Account | None = None
         self._funds: Mapping[str, Number] | None = None
         self._connect(http, token)
@@ -103,14 +103,17 @@ class Running:
             self._known_instruments = self._admin("GET", "instruments")
         return self._known_instruments
 
-    def _stocks(self) -> Mapping[str, str]:
-        """The currency of each stock. A stock is a spot symbol that has the name of its base asset."""
+    def _stocks(self) -> Mapping[str, Stock]:
+        """The stocks, by their symbols."""
+        symbols = {known["symbol"] for known in self._instruments() if known.get("isStock")}
+        if not symbols:
+            return {}
         if self._known_stocks is None:
             # Request weight is counted per connection, and no test should have to share it.
             with contextlib.closing(Connection(self.http)) as connection:
-                symbols = connection.call("GET", "/api/v3/exchangeInfo", {})["symbols"]
-            stocks = [known for known in symbols if known["symbol"] == known["baseAsset"]]
-            self._known_stocks = {stock["symbol"]: stock["quoteAsset"] for stock in stocks}
+                listed = connection.call("GET", "/api/v3/exchangeInfo", {})["symbols"]
+            stocks = [Stock(known["symbol"], known["baseAsset"], known["quoteAsset"]) for known in listed]
+            self._known_stocks = {stock.symbol: stock for stock in stocks if stock.symbol in symbols}
         return self._known_stocks
 
     def _second_counterparty(self) -> Account:
@@ -174,7 +177,7 @@ class Running:
         if not may_sell_short and not self._is_stock_exchange():
             return FUNDS
         stocks = self._stocks()
-        cash = dict.fromkeys(stocks.values(), STOCK_CASH)
+        cash = {stock.currency: STOCK_CASH for stock in stocks.values()}
         shares = {stock: quantity for stock, quantity in STOCK_SHARES.items() if stock in stocks}
         return cash if may_sell_short else {**shares, **cash}
 
