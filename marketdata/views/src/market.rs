@@ -578,6 +578,14 @@ impl Instrument {
         self.trades.last().map(|last| last.price)
     }
 
+    /// The price at which the engine values a position in a stock; 0 if there is none. Before a day's first trade
+    /// it is the last close, which an operator may have set.
+    pub fn margin_price(&self) -> Price {
+        let before_open = self.day.filter(|day| day.open.is_zero());
+        let close = before_open.map(|day| day.previous.close).filter(|close| !close.is_zero());
+        close.or(self.last_price()).unwrap_or(self.definition.reference_price)
+    }
+
     /// The price that tickers show: that of the newest trade, or else the last one of the earlier history.
     pub fn ticker_price(&self) -> Option<Price> {
         self.detached_ticker_price()()

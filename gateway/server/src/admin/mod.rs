@@ -23,6 +23,7 @@ mod risk;
 mod rules;
 mod short_sales;
 mod standby;
+mod stocks;
 mod trading_days;
 mod venue;
 mod web_ui;
@@ -193,6 +194,7 @@ impl Admin<'_> {
             ("PUT", ["accounts", name]) => self.change_account(name).await,
             ("GET", ["accounts", name, "performance"]) => self.performance(name).await,
             ("GET", ["accounts", name, "symbols"]) => self.recent_symbols(name),
+            ("GET", ["accounts", name, "stocks"]) => self.stocks(name),
             ("GET", ["accounts", name, "keys"]) => self.keys(Some(name)).await,
             ("POST", ["accounts", name, "keys"]) => self.add_key(name).await,
             ("GET", ["keys"]) => self.keys(None).await,

@@ -24,7 +24,7 @@ pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
         (
             "GET",
             ["orders", _, "life"]
-            | ["accounts", _, "performance" | "symbols"]
+            | ["accounts", _, "performance" | "symbols" | "stocks"]
             | ["trace" | "accounts", _],
         )
         | ("PUT", ["instruments", _, "status" | "phase"])

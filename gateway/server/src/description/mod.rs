@@ -42,6 +42,7 @@ pub fn openapi() -> String {
         "openapi/admin-schemas",
         "openapi/short-sale-schemas",
         "openapi/fault-schemas",
+        "openapi/stock-schemas",
         "mirror-schemas",
     ];
     [parts!["openapi/head"], &generate::paths(), other_parts].concat()

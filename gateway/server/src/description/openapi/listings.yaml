@@ -249,6 +249,21 @@
         "403": { $ref: "#/components/responses/NotAllowed" }
         "404": { $ref: "#/components/responses/NotFound" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/accounts/{name}/stocks:
+    get:
+      operationId: adminStocks
+      tags: [Admin]
+      summary: Cash, equity, buying power and stock positions of an account, for each currency
+      security: [{ Token: [] }]
+      parameters:
+        - { name: name, in: path, required: true, schema: { $ref: "#/components/schemas/AccountName" } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/StockAccount" } } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /admin/v1/accounts/{name}/positions:
     get:
       operationId: adminPositions
