@@ -110,8 +110,9 @@ function drawStages() {
     if (middle) [middle.style.left, middle.style.width] = [share(it.p50) + '%', share(it.p99 - it.p50) + '%'];
   });
   for (const [key, { cells }] of rows) {
-    const it = times[key];
-    [it?.p50, it?.p99, it?.p999].forEach((ns, index) =>
+    // Without samples the exchange sends percentiles of 0.
+    const measured = times[key]?.count ? times[key] : undefined;
+    [measured?.p50, measured?.p99, measured?.p999].forEach((ns, index) =>
       set(cells[index], ns == null ? '\u2013' : micros(ns) + ' \u00b5s'),
     );
   }
