@@ -61,6 +61,9 @@ export const M = {
 export const instrument = (symbol = S.symbol) =>
   S.instruments.get(symbol) ?? { symbol, base: symbol, quote: '', ...filtersOf([]), status: 'TRADING' };
 
+/** Whether a listed symbol is that of one asset, and not of a pair. */
+export const isStock = (symbol = S.symbol) => S.instruments.get(symbol)?.base === symbol;
+
 /** The fields of an instrument that follow from its filters. @param {any[]} list as in exchangeInfo */
 export function filtersOf(list) {
   const filters = Object.fromEntries(list.map((it) => [it.filterType, it]));

@@ -3,7 +3,7 @@ import { $, draw, exact, fill, grouped, h, on, placesOf, set, setAttr, signed, s
 import { get } from './net.js';
 import { addSamples, chart, clearChart, drawChart, setSamples } from './venues-chart.js';
 import { depthChart, drawDepth } from './venues-depth.js';
-import { S, instrument } from './state.js';
+import { S, instrument, isStock } from './state.js';
 
 const POLL_MS = 1000;
 const LADDER_LEVELS = 12;
@@ -190,8 +190,9 @@ async function poll() {
     const [own, others] = [await ownBook(), all.filter((it) => it.symbol === asked)];
     const named = encodeURIComponent((others[0] ?? own[0])?.symbol ?? asked);
     const book = await get(`/feed/v1/book?symbol=${named}&limit=${DEPTH_LEVELS}`);
-    const needsPast = others.length > 0 && Date.now() - polledTime > PAUSE_MAX_MS;
-    const past = needsPast ? await get(`/feed/v1/history?symbol=${named}`) : [];
+    const needsPast = (others.length > 0 || isStock(asked)) && Date.now() - polledTime > PAUSE_MAX_MS;
+    // With very many stocks, the last ones have no history. Their charts begin now.
+    const past = needsPast ? await get(`/feed/v1/history?symbol=${named}`).catch(() => []) : [];
     if (asked !== symbol) return;
     // Beside other venues, the exchange leaves out a book of its own that has invented prices.
     const isOwnLeftOut = own[0]?.symbol === asked && book.venues[0].venue === 'outcry' && !book.venues[0].isIncluded;
@@ -200,7 +201,7 @@ async function poll() {
     polledAt = now;
     polledTime = Date.now();
     listSymbols(all);
-    hint.hidden = all.length > 0;
+    hint.hidden = all.length > 0 || isStock(asked);
     past.forEach(loadPast);
     const time = S.state?.clock?.time ?? Date.now() + S.ahead;
     const sampleOf = (/** @type {Source} */ source) => ({
@@ -226,7 +227,7 @@ function loadPast(history) {
 }
 
 /** The selected instrument as other venues write it. A mirror's own symbol may have a suffix. */
-const venueSymbol = () => (instrument().base === S.symbol ? S.symbol : instrument().base + instrument().quote);
+const venueSymbol = () => (isStock() ? S.symbol : instrument().base + instrument().quote);
 
 /** @returns {Promise<Source[]>} */
 async function ownBook() {
