@@ -19,6 +19,7 @@ import './price-move.js';
 import './price-source.js';
 import './recording.js';
 import { openRequests } from './requests.js';
+import './stock-positions.js';
 import { focusSearch } from './symbol-search.js';
 import { focusTicket, openTicket } from './ticket.js';
 import { openVenues } from './venues.js';

@@ -284,6 +284,10 @@ interface Events {
   positions: null;
   /** They were loaded. */
   margin: null;
+  /** The account's profit and loss was loaded; null if there is none for the selected account and currency. */
+  performance: Record<string, any> | null;
+  /** The account's cash and stock positions were loaded. */
+  stockAccount: null;
   /** An event of the account. */
   user: any;
   refusal: Refusal;
@@ -323,4 +327,35 @@ interface Problem {
   text: string;
   count: number;
   advice: string;
+}
+
+/** An account's cash in one currency, and its stocks that are quoted in that currency. */
+interface StockAccount {
+  currency: string;
+  positions: StockPosition[];
+  cash: string;
+  longValue: string;
+  equity: string;
+  buyingPower: string;
+  /** Present if the account may sell short. */
+  shortSales?: { shortValue: string; sellingPower: string; initialMargin: string; maintenanceMargin: string; cashDebt: string };
+}
+
+interface StockPosition {
+  symbol: string;
+  /** Negative if it is short. */
+  quantity: string;
+  locked: string;
+  lastPrice: string;
+  value: string;
+  buyIn?: { cause: 'MARGIN_CALL' | 'RECALL'; quantity: string };
+}
+
+/** The part of a position that comes from trades, as `performance` reports it. */
+interface TradedPosition {
+  symbol: string;
+  position: string;
+  entryPrice: string;
+  lastPrice: string;
+  unrealized: string;
 }

@@ -1,5 +1,5 @@
 // The profit and loss of the selected account: one figure above its balances, and all in the Orders view.
-import { $, exact, fill, grouped, h, on, set, setAttr, signed } from './base.js';
+import { $, emit, exact, fill, grouped, h, on, set, setAttr, signed } from './base.js';
 import { admin } from './net.js';
 import { S, instrument } from './state.js';
 
@@ -16,7 +16,7 @@ function unsigned(amount) {
   return Number(digits) < 1 && !HAS_CENTS.test(instrument().quote) ? exact(digits, 2) : grouped(digits, 2);
 }
 /** @param {string} amount */
-function gain(amount) {
+export function gain(amount) {
   const shown = unsigned(amount);
   if (!/[1-9]/.test(shown)) return shown;
   return (amount.startsWith('-') ? '\u2212' : '+') + shown;
@@ -77,6 +77,7 @@ function priceSources(traded) {
 
 /** @param {Record<string, any> | null} result @param {string} [error] */
 function show(result, error = '') {
+  emit('performance', result);
   $('profit').hidden = !result;
   $('performance').hidden = !S.isOperator;
   const [figures, { contract }] = [{ ...result, ...result?.futures }, instrument()];

@@ -4,9 +4,12 @@ import { statusLabel } from './order-text.js';
 import { acknowledge } from './orders.js';
 import { ApiError, accountCall, get } from './net.js';
 import { M, S, instrument } from './state.js';
+import { money, selectedPosition, shares, stockAccount } from './stock-account.js';
 
 /** The approximate notional of the default order. */
 const DEFAULT_NOTIONAL = 1000;
+/** The code of an order that the engine rejects. */
+const ORDER_REJECTED = -2010;
 
 /** @typedef {{ side: RadioNodeList, type: RadioNodeList, price: HTMLInputElement, quantity: HTMLInputElement, timeInForce: HTMLSelectElement, expireDate: HTMLInputElement }} Fields */
 
@@ -39,11 +42,37 @@ function orderParams() {
   };
 }
 
+/** The text of the form's button. It says if a sale opens or enlarges a short position. */
+function actionLabel() {
+  const amount = `${fields.quantity.value || '0'} ${instrument().base}`;
+  if (fields.side.value === 'BUY') return `Buy ${amount}`;
+  const owned = Math.max(Number(selectedPosition()?.quantity ?? 0), 0);
+  if (!stockAccount()?.shortSales || !(Number(fields.quantity.value) > owned)) return `Sell ${amount}`;
+  return owned ? `Sell ${amount}, partly short` : `Sell ${amount} short`;
+}
+
+/** The limit of a stock account that an order exceeds; empty if there is none. @param {Record<string, string>} order */
+function exceededLimit({ symbol, side, quantity, price, stopPrice }) {
+  const account = stockAccount();
+  if (!account || symbol !== S.symbol) return '';
+  const position = selectedPosition();
+  if (side === 'SELL' && !account.shortSales) {
+    const free = Number(position?.quantity ?? 0) - Number(position?.locked ?? 0);
+    return Number(quantity) > free ? `Free shares: ${shares(free.toFixed(instrument().quantity))}. The account may not sell short.` : '';
+  }
+  const closable = Math.max(Number(position?.quantity ?? 0) * (side === 'SELL' ? 1 : -1), 0);
+  const opened = (Number(quantity) - closable) * Number(price ?? stopPrice ?? M.last);
+  const sellingPower = side === 'SELL' && account.shortSales?.sellingPower;
+  const name = sellingPower ? 'Short selling power' : 'Buying power';
+  const power = sellingPower || account.buyingPower;
+  return opened > Number(power) ? `${name}: ${money(power)} ${account.currency}.` : '';
+}
+
 function drawTicket() {
   const { base, quote, status } = instrument();
   const isMarket = fields.type.value === 'MARKET';
   const go = $('go');
-  set(go, `${fields.side.value === 'BUY' ? 'Buy' : 'Sell'} ${fields.quantity.value || '0'} ${base}`);
+  set(go, actionLabel());
   setAttr(go, 'data-side', fields.side.value.toLowerCase());
   setAttr(form, 'data-type', fields.type.value);
   set($('price-label'), isStop() ? 'Stop' : 'Price');
@@ -121,14 +150,14 @@ async function send() {
       ` order ${result.orderId ?? result.algoId}, response in ${took.toFixed(1)} ms`,
     );
   } catch (error) {
-    showError(error);
+    showError(error, error instanceof ApiError && error.code === ORDER_REJECTED ? exceededLimit(order) : '');
   }
 }
 
-/** @param {unknown} error */
-export function showError(error) {
+/** @param {unknown} error @param {string} [detail] */
+export function showError(error, detail = '') {
   const code = error instanceof ApiError && error.code ? ` ${error.code}` : '';
-  showMessage('bad', 'Rejected', `${code} ${/** @type {Error} */ (error).message}`);
+  showMessage('bad', 'Rejected', `${code} ${/** @type {Error} */ (error).message} ${detail}`.trimEnd());
 }
 
 export function openTicket() {
@@ -169,4 +198,5 @@ on('symbol', () => {
 });
 on('who', () => draw(drawTicket));
 on('orders', () => draw(drawTicket));
+on('stockAccount', () => draw(drawTicket));
 on('rows', () => draw(drawTicket));
