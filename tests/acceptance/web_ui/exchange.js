@@ -29,7 +29,10 @@ export async function eventually(assertion) {
   }
 }
 
-/** A demo exchange with its own data folder. It always exits when this process does. */
+/**
+ * An exchange with its own data folder. It always exits when this process does. Its kind is `one` or `three` for a demo
+ * with that many nodes, or `own` for one without `--demo`.
+ */
 export class Exchange {
   constructor(binary, folder, kind, options = []) {
     Object.assign(this, { binary, folder, kind, options, listen: '127.0.0.1:0' });
@@ -38,11 +41,12 @@ export class Exchange {
 
   /** Starts the exchange and waits until it prints the link to the web UI. */
   async start() {
-    const serve = ['serve', '--demo', '--listen', this.listen, '--with-parent'];
-    const kinds = { one: serve, three: ['cluster', '--demo', '--listen', this.listen] };
+    const serve = ['serve', '--listen', this.listen, '--with-parent'];
+    const isDemo = this.kind !== 'own';
+    const kinds = { own: serve, one: [...serve, '--demo'], three: ['cluster', '--demo', '--listen', this.listen] };
     const shared = path.join(this.folder, 'shm');
     fs.mkdirSync(shared, { recursive: true });
-    const own = this.kind === 'one' ? ['--set', `data.runtime_directory=${shared}`] : [];
+    const own = this.kind === 'three' ? [] : ['--set', `data.runtime_directory=${shared}`];
     const data = path.join(this.folder, 'data');
     const process = spawn(this.binary, [...kinds[this.kind], '--data', data, ...own, ...this.options], {
       stdio: ['pipe', 'ignore', 'pipe'],
@@ -51,18 +55,19 @@ export class Exchange {
     this.output = '';
     process.stderr.on('data', (text) => (this.output += text));
     this.ended = new Promise((resolve) => process.once('exit', resolve));
+    const pageLine = isDemo ? /^page {2}(\S+)$/m : /^ +page +(\S+)$/m;
     const output = () => {
       if (process.exitCode != null) throw new Error(`the exchange exited:\n${this.output}`);
-      // The last line of either banner.
-      return /^page {2}(\S+)$/m.exec(this.output) && /ccxt {2}|Ctrl-C/.test(this.output);
+      // The last line of each banner.
+      return pageLine.test(this.output) && (isDemo ? /ccxt {2}|Ctrl-C/ : /^ +engine /m).test(this.output);
     };
     await until('the link', output);
-    this.link = /^page {2}(\S+)$/m.exec(this.output)[1];
+    this.link = pageLine.exec(this.output)[1];
     this.origin = new URL(this.link).origin;
     this.listen = new URL(this.link).host;
     this.env = Object.fromEntries(
       fs
-        .readFileSync(path.join(data, 'demo.env'), 'utf8')
+        .readFileSync(path.join(data, isDemo ? 'demo.env' : 'exchange.env'), 'utf8')
         .trim()
         .split('\n')
         .map((line) => line.split(/=(.*)/s)),

@@ -31,6 +31,11 @@ def test_a_new_user_trades_stocks_through_an_auction_and_a_failover(run_in_brows
     assert "everything passed" in run_in_browser("stocks.js", binary, *bot)
 
 
+def test_a_stock_account_shows_its_margin_and_its_long_and_short_positions(run_in_browser, binary):
+    away_from_midnight(600)
+    assert "everything passed" in run_in_browser("stock-account.js", binary)
+
+
 def test_the_owner_sees_requests_and_moves_a_price(run_in_browser, binary):
     assert "everything passed" in run_in_browser("requests.js", binary)
 
