@@ -358,4 +358,5 @@ interface TradedPosition {
   entryPrice: string;
   lastPrice: string;
   unrealized: string;
+  fills: number;
 }

@@ -142,16 +142,17 @@ function drawRow(row) {
 function basisOf(rows) {
   if (!rows.length) return '';
   if (!figures) return 'Profit is not loaded.';
-  const text = 'Profit is unrealized, before fees';
-  if (figures.truncated) return `${text}, and measured from ${dateTime(figures.from)}.`;
-  return rows.every(({ traded, isAhead }) => traded || isAhead) ? `${text}.` : `${text}. Deposited shares have no average price.`;
+  const text = `Unrealized profit since ${dateTime(figures.from)}, before fees.`;
+  return rows.every(({ traded, isAhead }) => traded || isAhead) ? text : `${text} Only traded shares have one.`;
 }
 
 /** A position that has changed since its profit was loaded gets none. @param {StockPosition[]} positions @returns {Row[]} */
 function withProfit(positions) {
   /** @type {TradedPosition[]} */
   const symbols = figures?.symbols ?? [];
-  const traded = new Map(symbols.filter(({ entryPrice }) => entryPrice).map((entry) => [entry.symbol, entry]));
+  // Without fills, the entry price of a short position is only its price when the figures began.
+  const withAverage = symbols.filter(({ entryPrice, fills }) => entryPrice && fills);
+  const traded = new Map(withAverage.map((entry) => [entry.symbol, entry]));
   return positions.map((position) => {
     const isAhead = Boolean(figures) && quantitiesThen.get(position.symbol) !== position.quantity;
     return { ...position, isAhead, traded: isAhead ? undefined : traded.get(position.symbol) };

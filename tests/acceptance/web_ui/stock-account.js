@@ -153,7 +153,7 @@ async function seeDepositedShares(page) {
     'Buying power': '999,836.00',
     'Long value': '1,116,211.00',
   });
-  await has(page, '#stock-positions header', /102 long.*Deposited shares have no average price/);
+  await has(page, '#stock-positions header', /102 long.*Only traded shares have one/);
   await hasPosition(page, 'BBB | 1,002 | 71.50 | 95.00 | 95,190.00 | +47.00 | average and profit cover the 2 bought');
   await hasPosition(page, 'STK200 | 1,000 | – | 10.00 | 10,000.00 | – | ');
   // After a split, an operator sets the last close. The engine values the shares at it until they trade.
