@@ -39,6 +39,7 @@ const FIGURES = [
   ['fees', 'Fees', cost],
   ['funding', 'Funding', gain],
   ['liquidations', 'Liquidations', grouped],
+  ['borrowFees', 'Borrow fees', cost],
   ['slippage', 'Slippage', cost],
   ['return', 'Return', change],
   ['buyAndHoldReturn', 'Buy and hold', change],
@@ -48,10 +49,13 @@ const FIGURES = [
   ['makerShare', 'Maker share', share],
   ['maxVolumeShare', 'Share of volume', share],
   ['rejectedOrders', 'Rejected new orders', grouped],
+  ['marginCalls', 'Margin calls', grouped],
+  ['buyIns', 'Buy-ins', grouped],
 ];
 
 const ONLY_FUTURES = ['funding', 'liquidations'];
 const ONLY_SPOT = ['holdingsProfit', 'profit'];
+const ONLY_SHORT_SALES = ['borrowFees', 'marginCalls', 'buyIns'];
 
 const values = FIGURES.map(() => h('dd'));
 const note = h('p', { class: 'hint' });
@@ -84,9 +88,12 @@ function show(result, error = '') {
   figures.impact = figures.impactLow && [figures.impactLow, figures.impactHigh];
   set(warnings, figures.sizeWarnings?.join(' ') ?? '');
   warnings.hidden = !warnings.textContent;
+  const hasShortSales = 'borrowFees' in figures;
+  const hidden = [...(contract ? ONLY_SPOT : ONLY_FUTURES), ...(hasShortSales ? [] : ONLY_SHORT_SALES)];
+  setAttr(list, 'data-short-sales', hasShortSales);
   FIGURES.forEach(([field, , format], index) => {
     set(values[index], figures[field] == null ? '\u2013' : format(figures[field]));
-    list.children[index]?.toggleAttribute('hidden', (contract ? ONLY_SPOT : ONLY_FUTURES).includes(field));
+    list.children[index]?.toggleAttribute('hidden', hidden.includes(field));
   });
   const meaning = contract
     ? 'They cover all contracts of this futures wallet, at their mark prices.'

@@ -142,6 +142,7 @@ async function getBoughtIn(page) {
   await hasRow(page, '#stock-account', /^Cash \| −1,000\.00$/);
   await hasRow(page, '#stock-account', /^Buying power \| 0\.00$/);
   await has(page, '#stock-positions header', /^Positions1 long[^,]/);
+  await has(page, '#performance', /Realized−9,000\.00.*Borrow fees0\.00.*Margin calls1Buy-ins1/);
 }
 
 /** The holder has 1,000 deposited shares of 102 stocks. It has bought one AAA at 21, and BBB at 48 and at 95. */
