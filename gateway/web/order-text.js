@@ -2,7 +2,7 @@
 import { exact, grouped, isDecimal, placesOf, trimmed } from './base.js';
 import { PRICES, QUANTITIES } from './filters.js';
 import { isOpen } from './orders.js';
-import { M, S, instrument } from './state.js';
+import { M, S, instrument, isStock } from './state.js';
 
 const STATUSES = new Map([
   ['NEW', 'Open'],
@@ -31,8 +31,10 @@ const MARKET_TYPES = ['MARKET', 'STOP_LOSS', 'TAKE_PROFIT'];
 export const statusLabel = (status) => STATUSES.get(status) ?? status;
 
 /** @param {Order} order */
-export function titleOf({ side, symbol, refusal }) {
+export function titleOf({ id, name, side, symbol, refusal }) {
   const { base, contract } = instrument(symbol);
+  // The exchange names its own order after the order id.
+  if (isStock(symbol) && name === `buy-in-${id}`) return `Buy-in of ${base}`;
   const verb = { BUY: 'Buy', SELL: 'Sell' }[side.toUpperCase()];
   if (verb) return `${verb} ${base}${contract ? ' Perp' : ''}`;
   const list = /^orderList\.place\.(\w+)$/.exec(refusal?.method ?? '')?.[1];

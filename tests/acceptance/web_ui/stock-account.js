@@ -139,6 +139,7 @@ async function getBoughtIn(page) {
   await exchange.admin('PUT', 'instruments/BBB/phase', { phase: 'TRADING' });
   await limit('maker', 'SELL', 200, 'BBB', 95);
   await has(page, '#stock-account .warn', /^Cash debt: 1,000\.00 USD\.$/);
+  await hasRow(page, '#mine', /Buy-in of BBB .* Filled/);
   await hasRow(page, '#stock-account', /^Cash \| −1,000\.00$/);
   await hasRow(page, '#stock-account', /^Buying power \| 0\.00$/);
   await has(page, '#stock-positions header', /^Positions1 long[^,]/);
