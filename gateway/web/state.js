@@ -61,8 +61,10 @@ export const M = {
 export const instrument = (symbol = S.symbol) =>
   S.instruments.get(symbol) ?? { symbol, base: symbol, quote: '', ...filtersOf([]), status: 'TRADING' };
 
-/** Whether a listed symbol is that of one asset, and not of a pair. */
-export const isStock = (symbol = S.symbol) => S.instruments.get(symbol)?.base === symbol;
+/** The symbols that the admin API calls stocks. A recorded one may be named like a pair. @type {Set<string>} */
+export const knownStocks = new Set();
+
+export const isStock = (symbol = S.symbol) => S.instruments.get(symbol)?.base === symbol || knownStocks.has(symbol);
 
 /** The fields of an instrument that follow from its filters. @param {any[]} list as in exchangeInfo */
 export function filtersOf(list) {

@@ -2,7 +2,7 @@
 // The exchange computes every figure: the margin as its engine does, and the profit as its reports do.
 import { $, draw, emit, exact, grouped, h, on, set, setAttr } from './base.js';
 import { admin } from './net.js';
-import { S, instrument, isStock } from './state.js';
+import { S, instrument, isStock, knownStocks } from './state.js';
 
 /** If no new profit has arrived for this long, the account is loaded without waiting for it. */
 const PROFIT_WAIT_MS = 2500;
@@ -33,6 +33,13 @@ export const shares = (quantity) => (quantity.startsWith('-') ? '\u2212' : '') +
 
 let isLoading = false;
 let isStale = false;
+
+async function findStocks() {
+  if (!S.isOperator) return;
+  /** @type {{ symbol: string, isStock?: boolean }[]} */
+  const instruments = await admin('instruments').catch(() => []);
+  for (const listed of instruments) if (listed.isStock) knownStocks.add(listed.symbol);
+}
 
 /** Sends one request at a time. A call during a request causes one more. */
 async function load() {
@@ -120,7 +127,8 @@ on('symbol', () => {
   show(accounts, failure);
   if (!stockAccount()) void load();
 });
-on('who', () => {
+on('who', async () => {
   show([]);
+  await findStocks();
   void load();
 });

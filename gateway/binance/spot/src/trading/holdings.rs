@@ -105,8 +105,7 @@ impl Totals {
 
 /// In the stock's currency, at the price that margin uses.
 fn shares_value(stock: &Instrument, shares: Amount) -> Amount {
-    let price = stock.last_price().unwrap_or(stock.definition.reference_price);
-    StockPosition::new(shares, price).value()
+    StockPosition::new(shares, stock.margin_price()).value()
 }
 
 /// What has no price is worth 0.
