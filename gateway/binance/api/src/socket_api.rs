@@ -511,9 +511,22 @@ impl Session<'_> {
             }
             return;
         }
+        self.run_session_request(core, id, method, &params, credentials, with_limits);
+    }
+
+    /// Runs a request that is no endpoint: a session method, one for a listen key, or an unknown one.
+    fn run_session_request(
+        &mut self,
+        core: &mut OrderCore,
+        id: &str,
+        method: Option<Method>,
+        params: &Params<'_>,
+        credentials: Credentials<'_>,
+        with_limits: bool,
+    ) {
         let used = match charge(
             core,
-            table.scope,
+            self.api.table.scope,
             rate_limit_key(&core.state, self.connect_params.peer, &credentials),
             SESSION_WEIGHT,
         ) {
@@ -534,27 +547,27 @@ impl Session<'_> {
             && core.state.shared.options.listen_keys
         {
             let request =
-                (action, &Credentials { key: credentials.key, ..Credentials::none() }, &params);
+                (action, &Credentials { key: credentials.key, ..Credentials::none() }, params);
             let submit = |()| {
                 query::submit_listen_key(core, self.api, request, used, || {
                     self.reply(id, with_limits)
                 })
             };
-            return match check_session_names(method, &params).and_then(submit) {
+            return match check_session_names(method, params).and_then(submit) {
                 Ok(()) => self.has_queried = true,
                 Err(error) => {
                     self.respond(id, ApiResponse { result: Err(error), used }, with_limits)
                 }
             };
         }
-        let result = self.session_method(core, method, &params, credentials);
+        let result = self.session_method(core, method, params, credentials);
         if let Err(error) = &result
             && [LOGON.method, SUBSCRIBE.method].contains(&method)
         {
             console::record_rejection(
                 &core.state,
                 method.label(),
-                &params,
+                params,
                 (params.get("apiKey"), None),
                 error,
             );
