@@ -23,14 +23,27 @@ pub static SECRETS: LazyLock<SecretFilter> = LazyLock::new(SecretFilter::default
 
 #[derive(Default)]
 pub struct SecretFilter {
-    by_prefix: RwLock<FxHashMap<Prefix, Vec<Vec<u8>>>>,
+    known: RwLock<KnownSecrets>,
+}
+
+struct KnownSecrets {
+    by_prefix: FxHashMap<Prefix, Vec<Vec<u8>>>,
+    /// By [`start_index`]: whether a secret may begin like that. It saves the hash lookup at nearly every byte of a text.
+    starts: Vec<bool>,
+}
+
+impl Default for KnownSecrets {
+    fn default() -> KnownSecrets {
+        KnownSecrets { by_prefix: FxHashMap::default(), starts: vec![false; 1 << 15] }
+    }
 }
 
 impl SecretFilter {
     pub fn add(&self, secret: &[u8]) {
         let Some(prefix) = prefix_of(secret) else { return };
-        let mut by_prefix = self.by_prefix.write();
-        let secrets = by_prefix.entry(prefix).or_default();
+        let mut known = self.known.write();
+        known.starts[start_index(&prefix)] = true;
+        let secrets = known.by_prefix.entry(prefix).or_default();
         if secrets.iter().all(|known| known != secret) {
             secrets.push(secret.into());
             // One secret may begin with another.
@@ -64,7 +77,7 @@ impl SecretFilter {
     }
 
     fn known_in(&self, bytes: &[u8]) -> Vec<Range<usize>> {
-        let by_prefix = self.by_prefix.read();
+        let KnownSecrets { by_prefix, starts } = &*self.known.read();
         let secret_at = |start: usize| {
             let rest = &bytes[start..];
             let begins_with = |secret: &&[u8]| {
@@ -74,8 +87,15 @@ impl SecretFilter {
                 by_prefix.get(&prefix_of(rest)?)?.iter().map(Vec::as_slice).find(begins_with)?;
             Some(start..start + secret.len())
         };
-        (0..bytes.len()).filter_map(secret_at).collect()
+        let prefixes = bytes.array_windows::<SECRET_LENGTH_MIN>().enumerate();
+        let candidates = prefixes.filter(|(_, prefix)| starts[start_index(prefix)]);
+        candidates.filter_map(|(start, _)| secret_at(start)).collect()
     }
+}
+
+/// The low five bits of each of the first three bytes. They are the same for both cases of a letter.
+fn start_index(prefix: &Prefix) -> usize {
+    prefix[..3].iter().fold(0, |index, byte| index << 5 | usize::from(byte & 31))
 }
 
 fn prefix_of(bytes: &[u8]) -> Option<Prefix> {
@@ -85,6 +105,9 @@ fn prefix_of(bytes: &[u8]) -> Option<Prefix> {
 /// A copy with spaces in place of the percent-escapes that base64 does not need. Percent-encoded JSON has many.
 fn without_other_escapes(bytes: &[u8]) -> Cow<'_, [u8]> {
     let mut copy = Cow::Borrowed(bytes);
+    if !bytes.contains(&b'%') {
+        return copy;
+    }
     for (at, escape) in bytes.windows(3).enumerate().filter(|(_, escape)| escape[0] == b'%') {
         // A client that encodes twice writes `%252B`.
         let is_base64 =
