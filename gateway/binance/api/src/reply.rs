@@ -170,7 +170,7 @@ impl Reply {
             return self.send_measured(ApiResponse { result, used: *used }, measured);
         };
         if logged.is_some() {
-            log(logged, Ok(&String::from_utf8_lossy(result)));
+            log(logged, Ok(str::from_utf8(result).unwrap_or_default()));
         }
         let list = with_limits
             .then(|| Json::list(TimeUnit::Millisecond, |json| limits(json, used.iter())));

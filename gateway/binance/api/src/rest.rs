@@ -259,6 +259,7 @@ impl RestRequest<'_> {
             method,
             key: self.key(),
             session: None,
+            unparsed: None,
         };
         let core = gateway.orders(self.thread);
         let logged = log.begin(&core.state, &received, params.pairs());

@@ -11,7 +11,7 @@ use gateway_core::error::ApiError;
 use gateway_core::gateway::{ConnectionPermit, is_slice_over};
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::options::Time;
-use gateway_core::request_log::{LoggedRequest, Received, RequestLog, Via};
+use gateway_core::request_log::{LoggedRequest, Received, Unparsed, Via};
 use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
@@ -41,7 +41,7 @@ use crate::reply::{self, ApiResponse, Reply, SbeReply, socket_response};
 use crate::request::{
     Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
 };
-use crate::socket_frame::{Frame, checked_id, parse_frame};
+use crate::socket_frame::{Frame, checked_id, logged_params, parse_frame};
 use crate::subscriptions::{Subscription, UserSubscriptions};
 use crate::usual_order::{UsualCall, UsualOrder};
 use crate::{clock, console, query};
@@ -329,19 +329,21 @@ impl Session<'_> {
             }
             None => (ClientId::unproven(self.connect_params.peer, None), false),
         };
-        self.begin_logging(core, "an unreadable request", None, &Params::default());
+        self.begin_logging(core, "an unreadable request", None, None, None, std::iter::empty());
         let scope = self.api.table.scope;
         let error = charge(core, scope, limit_key, 1).err().unwrap_or(error);
         self.respond(id, ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
     }
 
     #[inline]
-    fn begin_logging(
+    fn begin_logging<'p>(
         &self,
         core: &OrderCore,
         name: &str,
         method: Option<Method>,
-        params: &Params<'_>,
+        key: Option<&str>,
+        unparsed: Option<Unparsed<'_>>,
+        params: impl Iterator<Item = (&'p str, &'p str)>,
     ) {
         let log = core.state.shared.request_log.as_ref();
         let Some(log) = log.filter(|_| !self.connect_params.is_of_web_ui) else { return };
@@ -350,10 +352,11 @@ impl Session<'_> {
             is_futures: self.api.table.scope == LimitScope::Futures,
             name,
             method,
-            key: params.get("apiKey"),
+            key,
             session: self.logged_on.map(|(caller, _)| caller.key),
+            unparsed,
         };
-        self.logged.set(log.begin(&core.state, &received, params.pairs()));
+        self.logged.set(log.begin(&core.state, &received, params));
     }
 
     /// Returns the session's credentials, for a request that has none of its own.
@@ -377,18 +380,17 @@ impl Session<'_> {
     ) -> Option<()> {
         let handler = self.api.usual_orders?;
         let (caller, _) = self.logged_on.as_ref()?;
-        // The request log keeps the parameters as text.
-        if core.state.shared.request_log.is_some()
-            && !core.state.accounts.keys.get(&caller.key).is_some_and(RequestLog::omits)
-        {
-            return None;
-        }
         let mut order = UsualOrder::default();
         order.read(text)?;
         let method = order.method?;
         let id = checked_id(order.id).ok()?;
         let with_limits = order.with_limits.unwrap_or(self.connect_params.return_rate_limits);
         self.sbe = self.sbe.map(|sbe| sbe.for_method(Some(method), &Params::default()));
+        if core.state.shared.request_log.is_some() {
+            let unparsed = Some(Unparsed { text, params_of: logged_params });
+            let params = order.params_to_judge();
+            self.begin_logging(core, method.name()?, Some(method), None, unparsed, params);
+        }
         let mut call = UsualCall {
             caller,
             peer: self.connect_params.peer,
@@ -398,7 +400,12 @@ impl Session<'_> {
             reply: &mut || self.reply(id, with_limits),
         };
         let account = caller.account;
-        let Err(response) = handler(core, &order, &mut call)? else {
+        let Some(sent) = handler(core, &order, &mut call) else {
+            // The general path logs it anew.
+            self.logged.set(None);
+            return None;
+        };
+        let Err(response) = sent else {
             self.record_validity(None);
             if self.protection.covers_all() {
                 self.protection.sent(account);
@@ -473,7 +480,7 @@ impl Session<'_> {
             signature: params.get("signature"),
             ..self.session_credentials()
         };
-        self.begin_logging(core, name, method, &params);
+        self.begin_logging(core, name, method, credentials.key, None, params.pairs());
         if self.is_unidentified
             && let Some(key) = credentials.key.and_then(|key| ApiKey::new(key).ok())
         {

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use gateway_core::error::ApiError;
+use gateway_core::request_log::joined;
 use json_scan::{JsonScanner, ParseError};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -48,6 +49,12 @@ pub fn parse_any_frame(text: &str) -> Result<Frame<'_>, ApiError> {
     let params = frame.params.filter(|it| it.get() != "null").map(Params::of_json);
     let params = params.unwrap_or_else(|| Ok(Params::default()));
     Ok(Frame { id: frame.id.map(RawValue::get), method: frame.method, params })
+}
+
+/// The parameters of a request as the request log lists them.
+pub(crate) fn logged_params(text: &str) -> String {
+    let params = parse_frame(text).and_then(|frame| frame.params);
+    params.map(|params| joined(params.pairs())).unwrap_or_default()
 }
 
 fn unreadable() -> ApiError {

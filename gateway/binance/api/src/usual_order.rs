@@ -105,6 +105,13 @@ impl<'a> UsualOrder<'a> {
         scanner.end().ok()
     }
 
+    /// The parameters from which the request log finds a bot's problems.
+    pub(crate) fn params_to_judge(&self) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let symbol = self.symbol.map(|symbol| ("symbol", symbol));
+        let time_in_force = self.time_in_force.map(|value| ("timeInForce", value.as_str()));
+        symbol.into_iter().chain(time_in_force)
+    }
+
     #[inline(always)]
     fn read_params(&mut self, scanner: &mut JsonScanner<'a, str>) -> Option<()> {
         use {OrderKind::*, ResponseKind::*, Side::*, TimeInForce::*};

@@ -3,6 +3,7 @@
 
 mod advice;
 mod differences;
+mod entry;
 mod fills;
 pub mod flags;
 mod history;
@@ -23,10 +24,12 @@ use protocol::{AccountId, ApiKey, Stamp};
 use crate::error::ApiError;
 use crate::json::Json;
 use crate::options::Options;
-use crate::secret_filter::{HIDDEN, SECRETS};
+use crate::secret_filter::HIDDEN;
 use crate::state::{OrderState, Views};
 use advice::Rejected;
 pub use advice::{NOTIONAL_ADVICE, Silence};
+use entry::{Entry, NAME_LENGTH_MAX, RESPONSE_LENGTH_MAX, RawParams, RawText, is_secret, shown};
+pub use entry::{Unparsed, Via, joined};
 use fills::Knowledge;
 use flags::StartFlags;
 use history::Wanted;
@@ -34,25 +37,6 @@ pub use problems::Problem;
 use problems::Problems;
 
 const ENTRIES_MAX: usize = 2_000;
-/// Longer texts are cut, in characters.
-const NAME_LENGTH_MAX: usize = 100;
-const PARAMS_LENGTH_MAX: usize = 1_000;
-const RESPONSE_LENGTH_MAX: usize = 2_000;
-/// A parameter whose name has one of these is not shown.
-const SECRET_WORDS: [&str; 5] = ["key", "secret", "signature", "token", "pass"];
-/// Secrets are hidden this far beyond a cut, in bytes, so that no part of one is left before it.
-const SECRET_BYTES_MAX: usize = 1_024;
-
-protocol::text_enum! {
-    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-    pub enum Via {
-        Rest = "rest",
-        Socket = "socket",
-        Stream = "stream",
-        /// Not a request: what a fault rule has made of one.
-        Fault = "fault",
-    }
-}
 
 /// A request as an API has received it.
 pub struct Received<'a> {
@@ -65,6 +49,8 @@ pub struct Received<'a> {
     pub key: Option<&'a str>,
     /// The key that its session is logged on with.
     pub session: Option<ApiKey>,
+    /// Set by the fast path for orders. Of the parameters it then passes only those that may be a problem.
+    pub unparsed: Option<Unparsed<'a>>,
 }
 
 /// A request that waits for its response.
@@ -75,27 +61,13 @@ pub struct LoggedRequest {
     is_futures: bool,
     method: Option<Method>,
     account: Option<AccountId>,
-    symbol: Option<String>,
+    symbol: Option<RawText<NAME_LENGTH_MAX>>,
     /// Set for a request for the candles of a recording.
     candles: Option<Wanted>,
     /// They count if the request succeeds.
     differences: Vec<Problem>,
     /// The exchange's time.
     received: Stamp,
-}
-
-#[derive(Debug)]
-struct Entry {
-    via: Via,
-    account: Option<String>,
-    request: String,
-    params: String,
-    /// 0 for what is no response.
-    status: u16,
-    code: Option<i32>,
-    response: String,
-    /// It is a subscription to a stream that can never send.
-    is_silent: bool,
 }
 
 #[derive(Debug)]
@@ -109,7 +81,7 @@ pub struct RequestLog {
 #[derive(Debug, Default)]
 struct State {
     /// Each with the system time in milliseconds.
-    entries: VecDeque<(u64, Entry)>,
+    entries: VecDeque<(u64, Arc<Entry>)>,
     /// The number of the newest entry, from 1.
     newest: u64,
     problems: Problems,
@@ -165,14 +137,17 @@ impl RequestLog {
         Some(Box::new(LoggedRequest {
             log: Arc::clone(self),
             entry: Entry {
-                account: account.map(|account| account.name.to_string()),
-                params: shown(&joined(&params), PARAMS_LENGTH_MAX),
+                account: account.map(|account| account.name.as_str().to_owned()),
+                params: match received.unparsed {
+                    Some(unparsed) => RawParams::of_unparsed(unparsed),
+                    None => RawParams::of_pairs(&params),
+                },
                 ..Entry::new(received.via, received.name)
             },
             is_futures: received.is_futures,
             method: received.method,
             account: account.map(|account| account.id),
-            symbol: symbol.map(|(_, symbol)| shown(symbol, NAME_LENGTH_MAX)),
+            symbol: symbol.map(|(_, symbol)| RawText::new(symbol)),
             candles: is_for_candles.then(|| Wanted::of(&params)).flatten(),
             differences: differences.unwrap_or_default(),
             received: state.now(),
@@ -184,10 +159,11 @@ impl RequestLog {
         let mut entry = Entry::new(Via::Stream, name);
         let mut state = self.state.lock();
         state.unused_lists = 0;
-        entry.response = "subscribed".to_owned();
+        entry.response = RawText::new("subscribed");
         if let Some(silence) = silence {
-            let problem = self.stream_problem(&entry.request, is_futures, silence);
-            entry.response = format!("subscribed, but it can never send: {}", problem.advice);
+            let problem = self.stream_problem(&entry.request.shown(), is_futures, silence);
+            entry.response =
+                RawText::new(&format!("subscribed, but it can never send: {}", problem.advice));
             entry.is_silent = true;
             state.problems.count(problem, 1);
         } else if let Some(problem) = differences::of_spot_stream(name).filter(|_| !is_futures) {
@@ -209,7 +185,7 @@ impl RequestLog {
         let mut state = self.state.lock();
         state.unused_lists = 0;
         if let Some(cause) = cause {
-            state.problems.count(self.stream_problem(&entry.request, is_futures, cause), 1);
+            state.problems.count(self.stream_problem(&entry.request.shown(), is_futures, cause), 1);
         }
         state.add(entry);
     }
@@ -236,22 +212,26 @@ impl RequestLog {
     /// Adds what a client got in place of a response.
     pub fn add_fault(&self, request: &str, account: Option<&str>, effect: String) {
         let account = account.map(str::to_owned);
-        let entry = Entry { account, response: effect, ..Entry::new(Via::Fault, request) };
+        let entry =
+            Entry { account, response: RawText::new(&effect), ..Entry::new(Via::Fault, request) };
         self.state.lock().add(entry);
     }
 
     /// Writes the entries after this number, and how many of them are no longer kept.
     pub fn write_page(&self, after: u64, json: &mut Json) {
         let state = self.state.lock();
-        let dropped = state.newest - state.entries.len() as u64;
+        let newest = state.newest;
+        let dropped = newest - state.entries.len() as u64;
+        let known = after.clamp(dropped, newest);
+        let entries = Vec::from_iter(state.entries.range((known - dropped) as usize..).cloned());
+        // Orders need the lock, and must not wait while secrets are hidden.
+        drop(state);
         json.array_field("requests", |json| {
-            for ((time, entry), number) in state.entries.iter().zip(dropped + 1..) {
-                if number > after {
-                    json.object(|json| entry.write(number, *time, json));
-                }
+            for ((time, entry), number) in entries.iter().zip(known + 1..) {
+                json.object(|json| entry.write(number, *time, json));
             }
         });
-        json.number_field("newest", state.newest);
+        json.number_field("newest", newest);
         json.number_field("lost", dropped.saturating_sub(after));
     }
 
@@ -272,7 +252,9 @@ impl RequestLog {
         if state.unused_lists > 0 && !state.knowledge.has_orders() {
             problems.push(Problem { count: state.unused_lists, ..advice::of_unused_list() });
         }
-        problems
+        drop(state);
+        // A text that a problem quotes may have become a secret since.
+        problems.into_iter().map(shown_problem).collect()
     }
 }
 
@@ -290,13 +272,16 @@ impl LoggedRequest {
                 // These responses have a listen key or an API key.
                 let is_secret = matches!(kind, Some(Kind::ListenKey | Kind::Session));
                 self.entry.status = 200;
-                self.entry.response =
-                    shown(if is_secret { HIDDEN } else { body }, RESPONSE_LENGTH_MAX);
+                self.entry.response = RawText::new(if is_secret { HIDDEN } else { body });
                 if let Some(problem) = self.candles.and_then(|wanted| wanted.problem(body)) {
                     state.problems.count(problem, 1);
                 }
                 for problem in self.differences {
-                    state.problems.count(shown_problem(problem), 1);
+                    // Every order of a bot may have the same difference, whose text has passed the filter already.
+                    let is_known = state.problems.has(&problem.text);
+                    state
+                        .problems
+                        .count(if is_known { problem } else { shown_problem(problem) }, 1);
                 }
                 if kind == Some(Kind::Cancel) {
                     state.problems.forget(advice::LATE_CANCEL);
@@ -307,11 +292,12 @@ impl LoggedRequest {
             }
             Err(error) => {
                 self.entry.set_error(error);
+                let symbol = self.symbol.as_ref().map(RawText::shown);
                 let rejected = Rejected {
-                    name: &self.entry.request,
+                    name: &self.entry.request.shown(),
                     method: self.method,
-                    symbol: self.symbol.as_deref(),
-                    params: &self.entry.params,
+                    symbol: symbol.as_deref(),
+                    params: &self.entry.params.shown(),
                     has_account: self.account.is_some(),
                     is_futures: self.is_futures,
                     flags: &self.log.flags,
@@ -331,50 +317,8 @@ impl State {
         if self.entries.len() == ENTRIES_MAX {
             self.entries.pop_front();
         }
-        self.entries.push_back((since_epoch.as_millis() as u64, entry));
+        self.entries.push_back((since_epoch.as_millis() as u64, Arc::new(entry)));
         self.newest += 1;
-    }
-}
-
-impl Entry {
-    fn new(via: Via, request: &str) -> Entry {
-        Entry {
-            via,
-            account: None,
-            request: shown(request, NAME_LENGTH_MAX),
-            params: String::new(),
-            status: 0,
-            code: None,
-            response: String::new(),
-            is_silent: false,
-        }
-    }
-
-    fn set_error(&mut self, error: &ApiError) {
-        self.status = error.status;
-        self.code = Some(error.code);
-        self.response = shown(&error.message, RESPONSE_LENGTH_MAX);
-    }
-
-    fn write(&self, number: u64, time: u64, json: &mut Json) {
-        json.number_field("number", number);
-        json.number_field("time", time);
-        json.text_field("via", self.via.as_str());
-        if let Some(account) = &self.account {
-            json.text_field("account", account);
-        }
-        json.text_field("request", &self.request);
-        json.text_field("params", &self.params);
-        if self.status != 0 {
-            json.number_field("status", self.status);
-        }
-        if let Some(code) = self.code {
-            json.number_field("code", i64::from(code));
-        }
-        json.text_field("response", &self.response);
-        if self.is_silent {
-            json.flag_field("isSilent", true);
-        }
     }
 }
 
@@ -392,32 +336,9 @@ pub fn signature_advice(signed_text: &str) -> String {
     )
 }
 
-fn is_secret(parameter: &str) -> bool {
-    let lower = parameter.to_ascii_lowercase();
-    SECRET_WORDS.iter().any(|word| lower.contains(word))
-}
-
-fn joined(params: &[(&str, &str)]) -> String {
-    let pairs = params
-        .iter()
-        .map(|&(name, value)| format!("{name}={}", if is_secret(name) { HIDDEN } else { value }));
-    Vec::from_iter(pairs).join(" ")
-}
-
 /// A problem repeats what the client has sent, which may be long or secret.
 fn shown_problem(problem: Problem) -> Problem {
     let text = shown(&problem.text, RESPONSE_LENGTH_MAX);
     let advice = shown(&problem.advice, RESPONSE_LENGTH_MAX);
     Problem { text, advice, ..problem }
-}
-
-/// A client's text without secrets, cut to this many characters.
-fn shown(text: &str, length_max: usize) -> String {
-    let read = text.char_indices().nth(length_max + SECRET_BYTES_MAX);
-    let text = SECRETS.hide(read.map_or(text, |(end, _)| &text[..end]));
-    match text.char_indices().nth(length_max) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None if read.is_some() => format!("{text}…"),
-        None => text.into_owned(),
-    }
 }

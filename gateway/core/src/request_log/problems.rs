@@ -50,6 +50,10 @@ impl Problems {
         }
     }
 
+    pub(super) fn has(&self, text: &str) -> bool {
+        self.all.iter().any(|(known, _)| known.text == text)
+    }
+
     pub(super) fn forget(&mut self, kind: &str) {
         self.all.retain(|(problem, _)| problem.kind != kind);
     }

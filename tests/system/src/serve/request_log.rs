@@ -168,3 +168,32 @@ fn a_secret_is_hidden_wherever_a_bot_puts_it() {
         assert!(!shown.contains(&secret.to_lowercase()), "{shown}");
     }
 }
+
+#[test]
+fn a_key_that_is_added_or_deleted_after_a_request_is_hidden_in_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
+    let add_key = |key: &str, secret: &str| {
+        server.admin("POST", "accounts/demo-b/keys", &json!({ "key": key, "secret": secret })).ok();
+    };
+    let [deleted, added] = [["deleted-key", "deleted-secret"], ["added-key", "added-secret"]];
+    add_key(deleted[0], deleted[1]);
+    let own = server.demo_key("A");
+    let mut socket = server.logged_on(&own);
+    let mut bot = Bot::new(&server, &own);
+    for secret in deleted.into_iter().chain(added) {
+        let order = json!({
+            "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "price": "99",
+            "quantity": "1", "newClientOrderId": secret, "timestamp": sdk::unix_ms(),
+        });
+        socket.ok("order.place", &order);
+        bot.send("GET", &format!("/unknown/{secret}"));
+    }
+    server.admin("DELETE", "keys/deleted-key", &Value::Null).ok();
+    add_key(added[0], added[1]);
+    let [requests, problems] =
+        ["requests", "problems"].map(|route| server.admin("GET", route, &Value::Null).ok());
+    let shown = format!("{requests}{problems}");
+    assert_eq!(shown.matches("newClientOrderId=(hidden)").count(), 4, "{shown}");
+    assert!(!shown.contains("added-") && !shown.contains("deleted-"), "{shown}");
+}

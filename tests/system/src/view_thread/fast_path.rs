@@ -1,7 +1,13 @@
 //! The fast path for usual orders against the general path. The same random requests go to two exchanges, and one of
 //! them gets the method with the prefix `v3/`, which only the general path knows.
 
+use std::sync::mpsc;
+
 use binance_api::usual_order::UsualOrder;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::options::Options;
+use gateway_core::request_log::Problem;
+use gateway_core::state::ViewCore;
 use protocol::random::Random;
 use sdk::Socket;
 use serde_json::Value;
@@ -41,7 +47,7 @@ const PRICE: Parameter = ("price", &[r#""1""#, r#""2.00""#, r#""3""#, "2"], AMOU
 const SIDE: Parameter = ("side", &[r#""BUY""#, r#""SELL""#], &[r#""buy""#, r#""BUYS""#, r#""""#]);
 const RARE_KINDS: &[&str] = &[r#""STOP_LOSS""#, r#""LIMIT_""#, r#""MARKET""#, r#""LIMIT""#];
 const TIME_IN_FORCE: Parameter =
-    ("timeInForce", &[r#""GTC""#, r#""IOC""#, r#""FOK""#], &[r#""GTX""#, r#""""#]);
+    ("timeInForce", &[r#""GTC""#, r#""IOC""#, r#""FOK""#], &[r#""GTX""#, r#""DAY""#, r#""""#]);
 const ORDER_ID: Parameter = (
     "orderId",
     &["1", "2", "3", r#""5""#, "8", "13", "21", "34", "55", "89"],
@@ -106,10 +112,28 @@ fn call(socket: &mut Socket, request: String) -> Value {
     next(socket)
 }
 
-/// Compares the responses, the events and the recorded rejections. Returns the responses to the requests that the
-/// fast path can read.
+/// The entries of the request log without their times, and the problems that it has counted.
+fn request_log(exchange: &Exchange) -> (Vec<Value>, Vec<Problem>) {
+    let log = exchange.gateway.shared.request_log.clone().unwrap();
+    let page = Json::of(TimeUnit::Millisecond, |json| log.write_page(0, json));
+    let page: Value = serde_json::from_str(&page).unwrap();
+    let mut entries = page["requests"].as_array().unwrap().clone();
+    entries.iter_mut().for_each(|entry| entry["time"] = Value::Null);
+    let (sender, problems) = mpsc::channel();
+    let send = move |core: &mut ViewCore| sender.send(log.problems(&core.views)).unwrap();
+    exchange.gateway.view_queue.push(0, Box::new(send));
+    let mut problems = problems.recv().unwrap();
+    // These depend on how far the views are.
+    problems.retain(|problem| ["rejection", "difference", "symbol"].contains(&problem.kind));
+    (entries, problems)
+}
+
+/// Compares the responses, the events, the recorded rejections and the request logs. Returns the responses to the
+/// requests that the fast path can read.
 fn compare(venue: &[&str]) -> Vec<Value> {
-    let exchanges = [Exchange::start(venue), Exchange::start(venue)];
+    let start =
+        || Exchange::start_with(venue, Options { logs_requests: true, ..Options::default() });
+    let exchanges = [start(), start()];
     let [[mut fast, ..], [mut general, ..]] = exchanges.each_ref().map(Exchange::sessions);
     let mut random = Random::new(test_support::seed());
     let mut responses = Vec::new();
@@ -133,6 +157,11 @@ fn compare(venue: &[&str]) -> Vec<Value> {
         (exchange.node.lock().log.clone(), Vec::from_iter(rejections.after(0).cloned()))
     });
     assert!(fast == general, "the events or the rejections differ");
+    let [(fast, fast_problems), (general, general_problems)] =
+        exchanges.each_ref().map(request_log);
+    assert!(fast.len() > 100 && fast.len() == general.len());
+    fast.iter().zip(&general).for_each(|(fast, general)| assert_eq!(fast, general));
+    assert_eq!(fast_problems, general_problems);
     responses
 }
 
