@@ -20,6 +20,7 @@ use clap::{Args, ValueEnum};
 use load::fix_client::FixKey;
 use load::{Batches, FixOptions, LoadOptions, LoadReport};
 use protocol::text::grouped;
+use serde_json::json;
 
 use self::profile::ThreadProfile;
 use self::rest::RestConnections;
@@ -41,6 +42,8 @@ const RESUMED: Pace = Pace { batches: 440, ..FULL };
 const DRAIN_TIME: Duration = Duration::from_millis(22);
 /// The short form counts this many times fewer orders.
 const SHORT_DIVISOR: u64 = 2;
+/// Rate limits still count the requests of ordinary keys, but reject none.
+const LOGGED_SETTINGS: [&str; 2] = ["server.request_log=true", "server.rate_limits=false"];
 
 #[derive(Debug, Args)]
 pub struct Arguments {
@@ -50,7 +53,7 @@ pub struct Arguments {
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long, value_name = "BINARY")]
     program: Option<PathBuf>,
-    /// Run the short form, and fail if a total is 2 % above the one in this file
+    /// Run the short form, and fail if a total is 2 % above the one in this file, or a logged order costs too much
     #[arg(long, value_name = "FILE", conflicts_with = "record")]
     check: Option<PathBuf>,
     /// Run the short form, and write its totals to this file
@@ -71,6 +74,8 @@ pub struct Arguments {
 enum Via {
     /// The WebSocket API
     Json,
+    /// The WebSocket API with ordinary keys, whose requests enter the request log as in a demo
+    JsonLogged,
     /// Signed REST requests, with user data on the WebSocket API
     Rest,
     /// The WebSocket API with responses in SBE
@@ -119,14 +124,25 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
             print(&format!("{}: {} instructions per order", count.name, grouped(count.total)));
             counts.push(count);
         }
+        if via == Via::JsonLogged {
+            client.server.server.check_logged(client.batches.report().responses)?;
+        }
     }
     print_stages(&counts, print);
     let totals = Vec::from_iter(counts.into_iter().map(|count| (count.name, count.total)));
+    let (logged, totals): (Vec<_>, Vec<_>) =
+        totals.into_iter().partition(|(name, _)| name.contains(recorded::LOGGED));
+    let is_cheap = recorded::compare_logged(&logged, &totals, print);
     if let Some(file) = &arguments.record {
         recorded::write(file, &totals)?;
     }
     if let Some(file) = &arguments.check {
         recorded::check(file, &totals, print)?;
+        if !is_cheap {
+            return Err(
+                "a logged order costs too much: `cargo xtask bench order` shows the stages".into(),
+            );
+        }
     }
     Ok(())
 }
@@ -161,7 +177,11 @@ struct Client {
 
 impl Client {
     fn start(arguments: &Arguments, via: Via) -> Result<Client> {
-        let mut settings = Vec::from_iter(arguments.set.iter().map(String::as_str));
+        let mut settings = Vec::new();
+        if via == Via::JsonLogged {
+            settings.extend(LOGGED_SETTINGS);
+        }
+        settings.extend(arguments.set.iter().map(String::as_str));
         if matches!(via, Via::Fix | Via::FixSbe | Via::StandardFix | Via::StandardFix42) {
             settings.push("fix.order_entry=127.0.0.1:0");
         }
@@ -171,8 +191,17 @@ impl Client {
             &settings,
             |server| {
                 let (credentials, symbols) = server.accounts(ACCOUNTS)?;
+                if via == Via::JsonLogged {
+                    let ordinary = json!({ "permissions": ["TRADE", "USER_DATA"] });
+                    for sdk::Credentials { key, .. } in &credentials {
+                        server
+                            .admin()
+                            .admin("PUT", &format!("keys/{key}"), &ordinary)?
+                            .success()?;
+                    }
+                }
                 let fix = match via {
-                    Via::Json | Via::Rest | Via::Sbe => None,
+                    Via::Json | Via::JsonLogged | Via::Rest | Via::Sbe => None,
                     Via::Fix | Via::FixSbe => Some(fix_options(server, ACCOUNTS)?),
                     Via::StandardFix | Via::StandardFix42 => {
                         let version = if via == Via::StandardFix {
