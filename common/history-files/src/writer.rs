@@ -7,6 +7,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use platform::writeback;
 use rustc_hash::FxHashMap;
 use store::{Disk, SnapshotFacts, Storage};
 
@@ -34,7 +35,7 @@ pub struct HistoryWriter {
     /// Its files have no name, so they end with the process.
     is_private: bool,
     file_bytes: usize,
-    current: Option<(File, Arc<HistoryFile>)>,
+    current: Option<(Arc<File>, Arc<HistoryFile>)>,
     next_number: u64,
     /// Whether the next call looks for files to empty, which reads the place of every block.
     checks_files: bool,
@@ -168,8 +169,11 @@ impl HistoryWriter {
     /// Writes the first blocks with one system call, and returns their number.
     fn write_batch(&mut self, blocks: &mut [&mut Block]) -> io::Result<usize> {
         let room_in = |file: &HistoryFile| self.file_bytes - file.state().entry.length as usize;
-        let current = self.current.take().filter(|(_, file)| room_in(file) >= BLOCK_BYTES);
-        let current = match current {
+        if let Some((full, _)) = self.current.take_if(|(_, file)| room_in(file) < BLOCK_BYTES) {
+            // It ends just before its last step is complete.
+            writeback::start(&full, self.file_bytes as u64);
+        }
+        let current = match self.current.take() {
             Some(current) => current,
             None => self.create_file()?,
         };
@@ -193,7 +197,9 @@ impl HistoryWriter {
             batch.push(Some((bytes.len() as u32, checksum)));
         }
         // A full disk is an error here. A write through the map would end the process with a signal.
-        handle.write_all_at(&self.buffer, offset.into())?;
+        let start = u64::from(offset);
+        handle.write_all_at(&self.buffer, start)?;
+        writeback::after_write(handle, start..start + self.buffer.len() as u64);
         for (block, written) in blocks.iter_mut().zip(&batch) {
             if let Some((length, checksum)) = *written {
                 **block = Block::Stored(StoredBlock::new(file, offset, length, checksum));
@@ -211,7 +217,7 @@ impl HistoryWriter {
         Ok(batch.len())
     }
 
-    fn create_file(&mut self) -> io::Result<(File, Arc<HistoryFile>)> {
+    fn create_file(&mut self) -> io::Result<(Arc<File>, Arc<HistoryFile>)> {
         self.skip_used_numbers();
         let number = self.next_number;
         self.next_number += 1;
@@ -227,7 +233,7 @@ impl HistoryWriter {
         let state =
             FileState { entry, has_header: false, synced: 0, has_failed: false, temporary_path };
         let file = HistoryFile::map(&handle, state)?;
-        Ok((handle, Arc::new(file)))
+        Ok((Arc::new(handle), Arc::new(file)))
     }
 
     fn skip_used_numbers(&mut self) {

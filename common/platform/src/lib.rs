@@ -28,6 +28,7 @@ pub mod temporary;
 pub mod thread_names;
 pub mod virtual_clock;
 pub mod wake;
+pub mod writeback;
 
 pub use system::{
     boot_id, check_choice, closed_by_peer, is_portable, load_average, now_ns, require_linux,

@@ -217,6 +217,21 @@ pub(crate) fn set_affinity(id: u32, cores: &[usize]) -> io::Result<()> {
     Ok(thread::sched_setaffinity(Pid::from_raw(id as i32), &set)?)
 }
 
+/// Begins to write the changed pages among the first `length` bytes. It leaves their errors to the file's next sync.
+pub(crate) fn start_writeback(file: &fs::File, length: u64) -> io::Result<()> {
+    sync_file_range(file, length, libc::SYNC_FILE_RANGE_WRITE)
+}
+
+/// Writes the changed pages among the first `length` bytes, and waits for them.
+pub(crate) fn finish_writeback(file: &fs::File, length: u64) -> io::Result<()> {
+    sync_file_range(file, length, libc::SYNC_FILE_RANGE_WRITE | libc::SYNC_FILE_RANGE_WAIT_AFTER)
+}
+
+fn sync_file_range(file: &fs::File, length: u64, flags: libc::c_uint) -> io::Result<()> {
+    // SAFETY: it takes no pointer.
+    check(unsafe { libc::sync_file_range(file.as_raw_fd(), 0, length.cast_signed(), flags) })
+}
+
 /// The sleeps of this thread end on time. The kernel would otherwise add up to 50 µs to each.
 pub fn use_precise_sleeps() -> io::Result<()> {
     Ok(thread::set_current_timer_slack(Some(std::num::NonZeroU64::MIN))?)

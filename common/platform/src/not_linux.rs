@@ -1,6 +1,7 @@
 //! The functions of `linux.rs` on other systems.
 
 use std::ffi::CStr;
+use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
@@ -48,6 +49,14 @@ pub(crate) fn affinity(_id: u32) -> io::Result<Vec<usize>> {
 }
 
 pub(crate) fn set_affinity(_id: u32, _cores: &[usize]) -> io::Result<()> {
+    unsupported()
+}
+
+pub(crate) fn start_writeback(_file: &File, _length: u64) -> io::Result<()> {
+    unsupported()
+}
+
+pub(crate) fn finish_writeback(_file: &File, _length: u64) -> io::Result<()> {
     unsupported()
 }
 

@@ -133,6 +133,10 @@ impl StorageFile for MonitoredFile {
         self.activity.during(|| self.file.sync_first(length))
     }
 
+    fn wait_for_writeback(&self, length: u64) -> io::Result<()> {
+        self.file.wait_for_writeback(length)
+    }
+
     fn length(&self) -> io::Result<u64> {
         self.file.length()
     }

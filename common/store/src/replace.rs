@@ -5,6 +5,8 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use platform::writeback::STEP_BYTES;
+
 use crate::error::Error;
 use crate::storage::{Storage, StorageFile};
 
@@ -80,7 +82,7 @@ impl<'a> Replacement<'a> {
     }
 }
 
-/// Writes a file from its start.
+/// Writes a file from its start, and no faster than the disk takes it. A sync of the log would wait behind a whole snapshot.
 pub(crate) struct Appender<'a> {
     file: &'a dyn StorageFile,
     offset: u64,
@@ -94,12 +96,35 @@ impl Appender<'_> {
 
 impl Write for Appender<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let step_end = (self.offset + 1).next_multiple_of(STEP_BYTES);
+        let bytes = &bytes[..bytes.len().min((step_end - self.offset) as usize)];
         self.file.write_at(bytes, self.offset)?;
         self.offset += bytes.len() as u64;
+        if self.offset == step_end {
+            self.file.wait_for_writeback(step_end)?;
+        }
         Ok(bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+#[cfg(not(loom))]
+mod tests {
+    use super::*;
+    use crate::Disk;
+
+    #[test]
+    fn a_file_of_several_steps_has_all_its_pieces() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("large");
+        let content = Vec::from_iter((0..2 * STEP_BYTES + 9).map(|index| (index % 251) as u8));
+        let (head, rest) = content.split_at(7);
+        let write = |file: &mut dyn Write| file.write_all(head).and_then(|()| file.write_all(rest));
+        Replacement::of(&path).write_with(&Disk, write).unwrap();
+        assert!(std::fs::read(path).unwrap() == content);
     }
 }

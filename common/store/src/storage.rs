@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use memmap2::MmapRaw;
+use platform::writeback;
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 
@@ -66,6 +67,11 @@ pub trait StorageFile: Send + Sync {
     /// thread append to the file without waiting.
     fn sync_first(&self, _length: u64) -> io::Result<()> {
         self.sync_data()
+    }
+
+    /// Waits until the disk has taken the first `length` bytes. That does not make them durable.
+    fn wait_for_writeback(&self, _length: u64) -> io::Result<()> {
+        Ok(())
     }
 
     fn length(&self) -> io::Result<u64>;
@@ -128,7 +134,7 @@ impl Storage for Disk {
 }
 
 struct DiskFile {
-    file: File,
+    file: Arc<File>,
     /// Made for [`StorageFile::sync_first`], and never read or written.
     sync_map: OnceLock<Option<MmapRaw>>,
 }
@@ -144,14 +150,16 @@ impl DiskFile {
         Ok(Arc::new(DiskFile::new(file)))
     }
 
-    const fn new(file: File) -> DiskFile {
-        DiskFile { file, sync_map: OnceLock::new() }
+    fn new(file: File) -> DiskFile {
+        DiskFile { file: Arc::new(file), sync_map: OnceLock::new() }
     }
 }
 
 impl StorageFile for DiskFile {
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        self.file.write_all_at(bytes, offset)
+        self.file.write_all_at(bytes, offset)?;
+        writeback::after_write(&self.file, offset..offset + bytes.len() as u64);
+        Ok(())
     }
 
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<()> {
@@ -164,11 +172,15 @@ impl StorageFile for DiskFile {
 
     fn sync_first(&self, length: u64) -> io::Result<()> {
         // On Linux `msync` is an `fdatasync` of a range. On macOS it would leave the data in the disk's cache.
-        let map = self.sync_map.get_or_init(|| MmapRaw::map_raw(&self.file).ok());
+        let map = self.sync_map.get_or_init(|| MmapRaw::map_raw(&*self.file).ok());
         match map.as_ref().filter(|map| !platform::is_portable() && length <= map.len() as u64) {
             Some(map) => map.flush_range(0, length as usize),
             None => self.sync_data(),
         }
+    }
+
+    fn wait_for_writeback(&self, length: u64) -> io::Result<()> {
+        writeback::wait(&self.file, length)
     }
 
     fn length(&self) -> io::Result<u64> {
@@ -270,6 +282,10 @@ pub(crate) fn write_zeros_between(file: &dyn StorageFile, from: u64, to: u64) ->
         let length = (to - at).min(ZEROS.len() as u64);
         file.write_at(&ZEROS[..length as usize], at)?;
         at += length;
+        // As in a snapshot: the log's syncs must not wait behind a whole spare segment.
+        if at.is_multiple_of(writeback::STEP_BYTES) {
+            file.wait_for_writeback(at)?;
+        }
     }
     Ok(())
 }

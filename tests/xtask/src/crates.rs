@@ -50,7 +50,7 @@ pub(crate) const ROWS: &[Row] = &[
     row("common/sbe", "sbe", "protocol fix").system_tests("serve::sbe_responses serve::fix_binance serve::load").suites("protocols"),
     row("common/store", "store", "protocol platform").system_tests("faults format power retention crash"),
     row("common/tls", "tls", "store").system_tests("serve::tls serve::feed_live::tls").suites("protocols"),
-    row("common/history-files", "history-files", "protocol store").system_tests("views serve::history_files"),
+    row("common/history-files", "history-files", "protocol platform store").system_tests("views serve::history_files"),
     row("common/bus", "bus", "protocol platform store history-files").system_tests("inline_execution retention serve::processes::gateways serve::processes::co_located serve::processes::shared_files"),
     row("common/story", "story", "protocol").system_tests("story explain"),
     row("engine", "engine", "protocol").system_tests("determinism capture cascade futures_views mirror::rules mirror::policies"),
