@@ -139,7 +139,7 @@ impl<T, const PAGE: usize, const FLAT: usize> Index<usize> for Paged<T, PAGE, FL
         }
         cold_path();
         let paged = index.wrapping_sub(FLAT);
-        debug_assert!(paged < self.paged_len, "there is no item {index}");
+        assert!(paged < self.paged_len, "there is no item {index}");
         &self.pages[paged / PAGE][paged % PAGE]
     }
 }
@@ -152,7 +152,7 @@ impl<T, const PAGE: usize, const FLAT: usize> IndexMut<usize> for Paged<T, PAGE,
         }
         cold_path();
         let paged = index.wrapping_sub(FLAT);
-        debug_assert!(paged < self.paged_len, "there is no item {index}");
+        assert!(paged < self.paged_len, "there is no item {index}");
         &mut self.pages[paged / PAGE][paged % PAGE]
     }
 }

@@ -48,7 +48,7 @@ pub(crate) async fn run(gateway: Arc<Gateway>, index: usize) -> EventLogError {
         };
         assert!(core.position() >= position, "the loop reads events again");
         position = core.position();
-        debug_assert!(position <= core.link.published(), "the loop is ahead of the log");
+        assert!(position <= core.link.published(), "the loop is ahead of the log");
 
         // Timeouts, once a second.
         core.sweep();

@@ -161,6 +161,8 @@ impl ReplayBudget {
     }
 
     pub(super) fn keep(&mut self, buffer: &mut ReplayBuffer, message: SentMessage) {
+        let is_newest = buffer.messages.back().is_none_or(|last| last.ordinal < message.ordinal);
+        assert!(is_newest, "the ordinals of a replay buffer must ascend");
         self.bytes += message.bytes();
         buffer.messages.push_back(message);
         while self.bytes > self.bytes_max || buffer.messages.len() > self.messages_max {

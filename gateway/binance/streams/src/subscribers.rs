@@ -119,6 +119,14 @@ impl Subscribers {
         self.replay_buffers.iter_mut().flatten().for_each(|buffer| buffer.begin(sequence));
     }
 
+    fn assert_invariants(&self) {
+        assert!(
+            self.groups.is_sorted_by_key(|group| group.form.order()),
+            "groups are out of order"
+        );
+        assert!(self.groups.iter().all(|group| !group.members.is_empty()), "a group is empty");
+    }
+
     fn wants(&self, unit: TimeUnit) -> bool {
         self.replay_buffer(unit).is_some()
             || self.groups.iter().any(|group| group.form.unit == unit)
@@ -156,6 +164,7 @@ impl Subscribers {
             Ok(at) => self.groups[at].members.push((id, sink)),
             Err(at) => self.groups.insert(at, Group { form, members: vec![(id, sink)] }),
         }
+        self.assert_invariants();
     }
 
     pub(super) fn leave(&mut self, form: &MessageFormat, id: ConnectionId, now: Stamp) {
@@ -169,6 +178,7 @@ impl Subscribers {
         if members.is_empty() {
             self.groups.remove(at);
         }
+        self.assert_invariants();
         if let (Sink::Events(_), Some(Some(buffer))) = (sink, self.replay_buffer_mut(form.unit)) {
             buffer.leave(now);
         }

@@ -268,7 +268,12 @@ impl OrderCore {
     /// Runs a job on the view thread, with the views at exactly the event that this thread has applied last. Call
     /// [`OrderCore::catch_up`] first.
     pub fn query(&self, job: Job<ViewCore>) {
-        self.state.view_queue.push(self.position, job);
+        let position = self.position;
+        let checked = move |core: &mut ViewCore| {
+            assert_eq!(core.position(), position, "the views have passed a waiting query");
+            job(core);
+        };
+        self.state.view_queue.push(position, Box::new(checked));
     }
 
     /// Returns `true` if new orders must wait for the views. Then it keeps the guard until they may go on.

@@ -174,6 +174,10 @@ impl ViewCore {
         // Otherwise the last command may be incomplete, and its rest comes with the next poll.
         if is_done {
             self.position = self.target;
+            assert!(
+                self.position <= self.queue.readable(),
+                "the views are ahead of an order thread"
+            );
             apis.end_command(views);
             apis.end_batch(views);
             views.settle();
