@@ -222,7 +222,7 @@ interface State {
   executed: number[];
   statuses: { symbol: string; status: string; opens?: string }[];
   /** Null if the engine is in another process. */
-  engine: { isPinned: boolean; isExclusive: boolean; cores: number[]; thread: string; threadId: number } | null;
+  engine: { isPinned: boolean; isExclusive: boolean; isShared: boolean; cores: number[]; thread: string; threadId: number } | null;
   node?: number;
   term?: number;
   nodes?: ClusterNode[];

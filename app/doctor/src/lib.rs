@@ -28,6 +28,8 @@ type Check = fn(&Machine) -> Finding;
 const CHECKS: &[(&str, Check)] = &[
     ("CPU governor", processor::governor),
     ("wake-up", processor::wake_up),
+    ("reserved cores", processor::reserved_cores),
+    ("hyper-threads", processor::hyper_threads),
     ("interrupts", processor::interrupts),
     ("clock source", processor::clock_source),
     ("huge pages", memory::huge_pages),

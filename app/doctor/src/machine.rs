@@ -1,11 +1,12 @@
 //! The inputs and the results of the checks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use config::{Durability, Local};
+use platform::reservations;
 use rustix::process::{Resource, getrlimit, getuid};
 
 use super::measure::Measurements;
@@ -24,6 +25,8 @@ pub(super) struct Machine {
     pub(super) durability: Durability,
     /// The cores to which threads are pinned.
     pub(super) cores: BTreeSet<usize>,
+    /// The cores that exchanges reserve, each with the number of those that run now.
+    pub(super) reserved: BTreeMap<usize, usize>,
     /// The folder of rings and cursors.
     pub(super) shared: PathBuf,
     pub(super) shared_needed_bytes: u64,
@@ -56,6 +59,7 @@ impl Machine {
             data,
             durability: local.durability,
             cores: local.cores.iter().copied().collect(),
+            reserved: reserved_cores(local),
             shared: shared.to_owned(),
             shared_needed_bytes: local.ring_bytes.saturating_add(logs).saturating_mul(SHARES),
             shared_free_bytes: space.map(|it| it.f_bavail.saturating_mul(it.f_frsize)),
@@ -86,6 +90,14 @@ impl Machine {
         names.sort_unstable();
         names
     }
+}
+
+/// Those of running exchanges, and those that these settings would reserve.
+fn reserved_cores(local: &Local) -> BTreeMap<usize, usize> {
+    let online = numbers(&fs::read_to_string("/sys/devices/system/cpu/online").unwrap_or_default());
+    let counts = online.into_iter().map(|core| (core, reservations::count(core)));
+    let is_configured = |core: &usize| local.is_exclusive && local.cores.contains(core);
+    counts.filter(|(core, count)| *count > 0 || is_configured(core)).collect()
 }
 
 /// The folder, or its nearest existing ancestor.
@@ -140,11 +152,7 @@ impl Finding {
 
 /// Parses a kernel list such as `0-2,5`.
 pub(super) fn numbers(list: &str) -> BTreeSet<usize> {
-    let parts = list.split(',').filter_map(|part| {
-        let (first, last) = part.split_once('-').unwrap_or((part, part));
-        Some(first.trim().parse().ok()?..=last.trim().parse().ok()?)
-    });
-    parts.flatten().collect()
+    reservations::parse_list(list).into_iter().collect()
 }
 
 /// Formats numbers as a kernel list.

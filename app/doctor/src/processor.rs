@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use platform::reservations::OTHER_CORES_MIN;
+
 use super::machine::{Finding, Fix, Machine, listed, numbers};
 
 /// A thread that wakes later than this has waited for other threads.
@@ -59,6 +61,50 @@ pub(super) fn wake_up(machine: &Machine) -> Finding {
         );
     }
     Finding::costs(seen, "an order may wait as long", Fix::Manual(advice))
+}
+
+/// Two loops that never sleep take turns on a core, and each turn lasts milliseconds.
+pub(super) fn reserved_cores(machine: &Machine) -> Finding {
+    if let Some((core, count)) = machine.reserved.iter().find(|(_, count)| **count > 1) {
+        let advice = "stop all but one, or start each with --pin and a core of its own".to_owned();
+        let seen = format!("{count} exchanges have reserved core {core}");
+        return Finding::costs(seen, "their orders wait for milliseconds", Fix::Manual(advice));
+    }
+    if machine.reserved.is_empty() {
+        return Finding::fine("no exchange has reserved a core");
+    }
+    let reserved = listed(&machine.reserved.keys().copied().collect());
+    Finding::fine(format!("{reserved}, each for one exchange"))
+}
+
+/// A reserved core shares its execution units and caches with its hyper-thread.
+pub(super) fn hyper_threads(machine: &Machine) -> Finding {
+    let reserved = BTreeSet::from_iter(machine.reserved.keys().copied());
+    let mut siblings = BTreeSet::new();
+    for core in &reserved {
+        let Some(list) = machine.read(&format!("{CORES}/cpu{core}/topology/thread_siblings_list"))
+        else {
+            return Finding::not_seen(format!("the machine does not show those of core {core}"));
+        };
+        siblings.extend(numbers(&list).into_iter().filter(|sibling| sibling != core));
+    }
+    if siblings.is_empty() {
+        return Finding::fine("no reserved core has one");
+    }
+    let seen = format!(
+        "the reserved cores {} share their hardware with {}",
+        listed(&reserved),
+        listed(&siblings)
+    );
+    let online = numbers(&machine.read(&format!("{CORES}/online")).unwrap_or_default());
+    let others = online.iter().filter(|core| !reserved.contains(core) && !siblings.contains(core));
+    if siblings.is_disjoint(&reserved) && others.count() >= OTHER_CORES_MIN {
+        return Finding::fine(format!("{seen}, which can stay idle"));
+    }
+    let advice = format!(
+        "reserve one hyper-thread of each core, on a machine that has {OTHER_CORES_MIN} more for the other threads"
+    );
+    Finding::costs(seen, "threads that run there slow the engine down", Fix::Manual(advice))
 }
 
 /// Interrupts belong on cores where no thread is pinned.

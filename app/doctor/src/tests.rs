@@ -22,6 +22,7 @@ fn machine(root: &Path, files: &[(&str, &str)]) -> Machine {
         data: PathBuf::from("/data/outcry"),
         durability: Durability::Async,
         cores: Default::default(),
+        reserved: Default::default(),
         shared: PathBuf::from("/dev/shm"),
         shared_needed_bytes: 1 << 20,
         shared_free_bytes: Some(1 << 30),
@@ -92,6 +93,32 @@ fn interrupts_cost_on_pinned_cores_alone() {
     check(processor::interrupts, &files, pin(&[0, 1, 2, 3]), State::Costs);
     let moved = [("proc/irq/9/smp_affinity_list", "0-1"), files[1]];
     check(processor::interrupts, &moved, pin(&[2, 3]), State::Fine);
+}
+
+#[test]
+fn a_core_that_two_exchanges_have_reserved_costs() {
+    let reserve = |count| move |machine: &mut Machine| machine.reserved = [(3, count)].into();
+    check(processor::reserved_cores, &[], reserve(1), State::Fine);
+    let found = check(processor::reserved_cores, &[], reserve(2), State::Costs);
+    assert_eq!(found.observed, "2 exchanges have reserved core 3");
+}
+
+#[test]
+fn the_hyper_thread_of_a_reserved_core_costs_unless_it_can_stay_idle() {
+    for (online, siblings, reserved, expected) in [
+        ("0-1", "1", &[1][..], State::Fine),
+        ("0-1", "0-1", &[1], State::Costs),
+        ("0-3", "0-1", &[1], State::Fine),
+        ("0-3", "0-1", &[0, 1], State::Costs),
+        ("0-3", "0-1", &[2], State::NotSeen),
+    ] {
+        let [first, second] =
+            [0, 1].map(|core| format!("{CPUS}/cpu{core}/topology/thread_siblings_list"));
+        let files = [(&*format!("{CPUS}/online"), online), (&first, siblings), (&second, siblings)];
+        let reserve =
+            |machine: &mut Machine| machine.reserved.extend(reserved.iter().map(|core| (*core, 1)));
+        check(processor::hyper_threads, &files, reserve, expected);
+    }
 }
 
 #[test]

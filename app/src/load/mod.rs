@@ -151,6 +151,7 @@ pub(crate) fn keep_off_the_engine(venue: &Venue) -> Result<()> {
     {
         warn!("the load shares the engine's core {reserved:?}, and so slows it down: {error}");
     }
+    platform::reservations::leave_room(&reserved);
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use config::{Fused, Local};
+use platform::reservations;
 use status::WaitStrategy;
 
 use crate::commands::{chosen_core, is_fused};
@@ -13,6 +14,9 @@ pub(super) fn prepare(local: &mut Local) -> Result<()> {
     if local.chooses_core || local.is_exclusive && local.cores.is_empty() {
         local.cores = chosen_core(local);
         local.chooses_core = false;
+        if local.is_exclusive {
+            local.cores.iter_mut().for_each(|core| *core = reservations::free_core(*core));
+        }
     }
     if local.waiting != WaitStrategy::Park {
         // The first use of a huge page stops a thread for milliseconds, and so does the kernel's merging of small ones.
@@ -24,7 +28,20 @@ pub(super) fn prepare(local: &mut Local) -> Result<()> {
     }
     local.strict_pinning = true;
     platform::cores::reserve(&local.cores)
-        .context("the engine cannot have a core to itself (--low-latency, threads.exclusive)")
+        .context("the engine cannot have a core to itself (--low-latency, threads.exclusive)")?;
+    reservations::announce(&local.cores);
+    reservations::leave_room(&local.cores);
+    Ok(())
+}
+
+/// The banner's line about a reserved core that another exchange has reserved too.
+pub(super) fn sharing_notice(local: &Local) -> Option<String> {
+    let reserved = if local.is_exclusive { &local.cores[..] } else { &[] };
+    let core = reserved.iter().find(|core| reservations::count(**core) > 1)?;
+    Some(format!(
+        "another exchange has reserved core {core} too, so orders of both wait for milliseconds: stop it, or choose \
+         a free core with --pin CORE"
+    ))
 }
 
 /// A thread that a pinned one starts inherits its core. Ours leave it by themselves, and this moves those of libraries.

@@ -87,8 +87,11 @@ pub(super) fn engine_placement(node: &NodeHandle) -> Option<EnginePlacement> {
     let thread = node.engine_thread()?;
     let cores = platform::cores::of_thread(thread.id)?;
     let others = platform::cores::of_thread(std::process::id())?;
+    let is_exclusive = cores.iter().all(|core| !others.contains(core));
+    let is_reserved_twice = |core: &usize| platform::reservations::count(*core) > 1;
     Some(EnginePlacement {
-        is_exclusive: cores.iter().all(|core| !others.contains(core)),
+        is_exclusive,
+        is_shared: is_exclusive && cores.iter().any(is_reserved_twice),
         thread: thread.name,
         thread_id: thread.id,
         cores,

@@ -162,6 +162,9 @@ impl Server {
         if let Some(notice) = cores::busy_notice(&start.config.local, start.has_gateway, true) {
             banner!("  polling        {notice}");
         }
+        if let Some(notice) = cores::sharing_notice(&start.config.local) {
+            banner!("  shared core    {notice}");
+        }
         if let Some((_, addresses)) = &self.run.itch {
             itch_feed::announce(addresses, start.data(), start.args.demo && start.has_gateway);
         }

@@ -130,6 +130,6 @@ pub fn keep_threads_off(cores: &[usize]) -> io::Result<()> {
     Ok(())
 }
 
-fn without(cores: &[usize], removed: &[usize]) -> Vec<usize> {
+pub(crate) fn without(cores: &[usize], removed: &[usize]) -> Vec<usize> {
     cores.iter().copied().filter(|core| !removed.contains(core)).collect()
 }

@@ -21,6 +21,7 @@ pub mod own_clock;
 pub mod process;
 pub mod process_tree;
 mod real_timeouts;
+pub mod reservations;
 #[path = "../preload/src/shared.rs"]
 mod shared;
 mod system;

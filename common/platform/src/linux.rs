@@ -5,7 +5,9 @@ use std::ffi::{CStr, CString, OsStr};
 use std::io::{Read, Write};
 use std::net::UdpSocket;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::Path;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
@@ -215,6 +217,16 @@ pub(crate) fn set_affinity(id: u32, cores: &[usize]) -> io::Result<()> {
         set.set(*core);
     }
     Ok(thread::sched_setaffinity(Pid::from_raw(id as i32), &set)?)
+}
+
+/// Takes a name that no other socket of this network namespace has, until the socket is closed.
+pub(crate) fn bind_abstract(name: &str) -> io::Result<UnixDatagram> {
+    UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(name)?)
+}
+
+pub(crate) fn is_abstract_bound(name: &str) -> bool {
+    let connect = || UnixDatagram::unbound()?.connect_addr(&SocketAddr::from_abstract_name(name)?);
+    connect().is_ok()
 }
 
 /// Begins to write the changed pages among the first `length` bytes. It leaves their errors to the file's next sync.

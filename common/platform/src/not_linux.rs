@@ -4,6 +4,7 @@ use std::ffi::CStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
+use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
@@ -50,6 +51,14 @@ pub(crate) fn affinity(_id: u32) -> io::Result<Vec<usize>> {
 
 pub(crate) fn set_affinity(_id: u32, _cores: &[usize]) -> io::Result<()> {
     unsupported()
+}
+
+pub(crate) fn bind_abstract(_name: &str) -> io::Result<UnixDatagram> {
+    unsupported()
+}
+
+pub(crate) fn is_abstract_bound(_name: &str) -> bool {
+    false
 }
 
 pub(crate) fn start_writeback(_file: &File, _length: u64) -> io::Result<()> {

@@ -13,6 +13,8 @@ pub struct EnginePlacement {
     pub runs_inline: bool,
     /// No other thread of the process runs on these cores.
     pub is_exclusive: bool,
+    /// Another exchange has reserved one of these cores too.
+    pub is_shared: bool,
 }
 
 impl EnginePlacement {

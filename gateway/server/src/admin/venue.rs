@@ -33,6 +33,7 @@ pub(crate) fn write_engine_placement(json: &mut Json, placement: Option<&EngineP
     json.object_field("engine", |json| {
         json.flag_field("isPinned", placement.is_pinned());
         json.flag_field("isExclusive", placement.is_exclusive);
+        json.flag_field("isShared", placement.is_shared);
         json.array_field("cores", |json| {
             placement.cores.iter().for_each(|core| json.number(*core as u64));
         });

@@ -112,6 +112,28 @@ fn no_other_thread_may_use_the_core_of_the_loop() {
 }
 
 #[test]
+fn a_second_exchange_takes_another_core_or_says_that_it_shares_one() {
+    if !has_two_cores() {
+        return;
+    }
+    let folders = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    let start = |index: usize, flags: &[&str]| {
+        Setting::quiet(folders[index].path(), "").with(&["--low-latency"]).with(flags).start()
+    };
+    let first = start(0, &[]);
+    let core = engine(&first)["cores"][0].take();
+    let notice = format!("another exchange has reserved core {core} too");
+    let second = start(1, &[]);
+    assert!(engine(&second)["cores"][0] != core || second.process.output().contains(&notice));
+    second.stop();
+    let pinned = start(2, &["--pin", &core.to_string()]);
+    assert!(pinned.process.output().contains(&notice));
+    assert_eq!([&engine(&first)["isShared"], &engine(&pinned)["isShared"]], [true, true]);
+    let doctor = command(&["doctor"]).current_dir(folders[0].path()).output().unwrap();
+    assert!(String::from_utf8_lossy(&doctor.stdout).contains(" exchanges have reserved core "));
+}
+
+#[test]
 fn a_start_without_a_core_to_spare_or_in_a_cluster_says_why_it_fails() {
     let folder = tempfile::tempdir().unwrap();
     let core = platform::cores::allowed()[0].to_string();

@@ -20,10 +20,11 @@
     Engine:
       description: Where the matching engine runs, as the kernel reports it. Null in a gateway that is a process of its own.
       type: [object, "null"]
-      required: [isPinned, isExclusive, cores, thread, threadId]
+      required: [isPinned, isExclusive, isShared, cores, thread, threadId]
       properties:
         isPinned: { type: boolean }
-        isExclusive: { type: boolean }
+        isExclusive: { type: boolean, description: No other thread of this process runs on its cores }
+        isShared: { type: boolean, description: Another exchange has reserved its core too }
         cores: { type: array, items: { type: integer }, description: The cores that its thread may use }
         thread: { type: string }
         threadId: { type: integer }
