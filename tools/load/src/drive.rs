@@ -224,7 +224,10 @@ impl LoadDriver {
         let report = &mut self.receiver.counts.report;
         report.cpu = CpuTime::now().since(cpu);
         report.measured_sent = self.next - first;
-        report.measured = Duration::from_nanos(now.saturating_sub(self.receiver.window_ns.0));
+        let (window_start, window_end) = self.receiver.window_ns;
+        // At a low rate the last order is sent long before the end.
+        let end = if self.next == self.total { now.max(window_end) } else { now };
+        report.measured = Duration::from_nanos(end.saturating_sub(window_start));
         report.never_sent = self.schedule.due(now).min(self.total).saturating_sub(self.next);
         ended
     }

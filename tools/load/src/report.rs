@@ -69,7 +69,7 @@ pub struct LoadReport {
     pub user_events: u64,
     /// A connection was lost (and that was tolerated).
     pub disconnected: bool,
-    /// Time from the end of the warm-up to the last order.
+    /// Time from the end of the warm-up to the end of the schedule, or to a stop.
     pub measured: Duration,
     /// Responses per second within `measured`.
     pub throughput: u64,

@@ -78,6 +78,15 @@ fn a_stop_ends_the_sending_and_the_responses_are_still_read() {
 }
 
 #[test]
+fn a_single_order_in_a_second_is_no_higher_throughput_than_that() {
+    let venue = FakeVenue::start();
+    let duration = Duration::from_secs(1);
+    let options = LoadOptions { rate: 1, warm_up: Duration::ZERO, duration, ..options(&venue) };
+    let report = run(options, |_| {}, &never()).unwrap();
+    assert!(report.responses == 1 && report.throughput <= 1, "{report}");
+}
+
+#[test]
 fn what_does_not_fit_in_flight_waits_and_is_not_forgotten() {
     let venue = FakeVenue::start();
     // Without a warm-up every order is measured, however few a busy machine gets to send.
