@@ -1,10 +1,10 @@
-//! The page of `outcry load --report`: latency against rate, as two charts and a table.
+//! The page of `outcry load --report`: latency against rate, as two charts with a table each.
 
 use html_page::{escaped, html_page};
 use load::Percentiles;
 
 use super::problems::problem_of;
-use super::sweep::{PERCENTILES, RESPONSES, Run, TRADES, microseconds};
+use super::sweep::{PERCENTILES, RESPONSES, Run, TRADES, latency_cells, microseconds};
 
 const STYLE: &str = "
 .charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 420px), 1fr)); gap: 24px; margin: 24px 0; }
@@ -14,9 +14,9 @@ polyline { fill: none; stroke: var(--mark); stroke-width: 2; }
 g circle { fill: var(--mark); }
 .line0 { --mark: var(--buy); } .line1 { --mark: var(--warn); } .line2 { --mark: var(--sell); } .line3 { --mark: var(--ink3); }
 .line1 polyline { stroke-dasharray: 8 3; } .line2 polyline { stroke-dasharray: 4 3; } .line3 polyline { stroke-dasharray: 1 3; }
-.table { overflow-x: auto; }
-table { border-collapse: collapse; }
-th, td { padding: 4px 12px; text-align: right; border-bottom: 1px solid var(--line); }
+table { width: 100%; border-collapse: collapse; font-size: 12px; }
+th, td { padding: 4px 2px; text-align: right; border-bottom: 1px solid var(--line); }
+td.state { white-space: normal; }
 ";
 
 /// The edges of the plot, in a drawing of 480 by 330.
@@ -35,9 +35,8 @@ pub(super) fn page(runs: &[Run], method: &str) -> String {
     let responses = figure("Responses", RESPONSES, &axes, &sorted, |run| &run.report.latency);
     let trades = figure("Trades", TRADES, &axes, &sorted, |run| &run.trades);
     let body = format!(
-        "<h1>Latency against rate</h1>\n<p>{}</p>\n<div class=\"charts\">{responses}{trades}</div>\n{}",
-        escaped(method),
-        table(&sorted)
+        "<h1>Latency against rate</h1>\n<p>{}</p>\n<div class=\"charts\">{responses}{trades}</div>\n",
+        escaped(method)
     );
     html_page("Load test", STYLE, &body)
 }
@@ -107,8 +106,9 @@ fn figure(
 ) -> String {
     let measured = runs.iter().filter_map(|run| Some((run.rate, microseconds(times(run))?)));
     let measured = Vec::from_iter(measured);
+    let table = table(runs, times);
     if measured.is_empty() {
-        return format!("<figure><h2>{title}</h2><small>None was timed.</small></figure>\n");
+        return format!("<figure><h2>{title}</h2><small>None was timed.</small>{table}</figure>\n");
     }
     let mut shapes = axes.draw(runs);
     for (index, name) in PERCENTILES.iter().enumerate() {
@@ -133,25 +133,28 @@ fn figure(
     }
     format!(
         "<figure><h2>{title}</h2><small>{meaning}</small>\n\
-         <svg viewBox=\"0 0 480 330\" role=\"img\" aria-label=\"{title}: the table has the values\">{shapes}</svg></figure>\n"
+         <svg viewBox=\"0 0 480 330\" role=\"img\" aria-label=\"{title}: the table has the values\">{shapes}</svg>\n{table}</figure>\n"
     )
 }
 
-fn table(runs: &[&Run]) -> String {
-    let names = ["rate", "answered"].iter().chain(&PERCENTILES).chain(&PERCENTILES);
+/// Six columns fit the screen of a phone.
+fn table(runs: &[&Run], times: fn(&Run) -> &Percentiles) -> String {
+    let names = ["rate", "answered"].iter().chain(&PERCENTILES);
     let heading = String::from_iter(names.map(|name| format!("<th>{name}")));
     let mut rows = String::new();
     for run in runs {
-        rows += "<tr>";
-        rows.extend(run.cells().iter().map(|cell| format!("<td>{cell}")));
+        rows += &format!("<tr><td>{}<td>{}", run.rate, run.report.throughput);
+        rows.extend(latency_cells(times(run)).map(|cell| format!("<td>{cell}")));
         if let Some(problem) = problem_of(&run.report) {
-            rows += &format!("<td class=\"state bad\">{}", escaped(&problem));
+            rows += &format!(
+                "<tr><td colspan=\"6\" class=\"state bad\">at {}: {}",
+                run.rate,
+                escaped(&problem)
+            );
         }
         rows += "\n";
     }
     format!(
-        "<div class=\"table\"><table>\n\
-         <tr><th colspan=\"2\">per second<th colspan=\"4\">responses, µs<th colspan=\"4\">trades, µs\n\
-         <tr>{heading}\n{rows}</table></div>\n"
+        "<table>\n<tr><th colspan=\"2\">per second<th colspan=\"4\">microseconds\n<tr>{heading}\n{rows}</table>"
     )
 }

@@ -1,6 +1,7 @@
 //! `outcry load`: the load generator, with accounts and keys of its own.
 
 mod chart;
+mod conditions;
 mod problems;
 mod sweep;
 
@@ -52,6 +53,7 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
     }
     venue.check_open(&symbols)?;
     keep_off_the_engine(&venue)?;
+    let state = venue.state()?;
     // A standard FIX session outlives the run and gets every report of its account, which would slow other runs.
     let is_standard = is_fix && !uses_sbe && args.key_type.as_deref() != Some("ed25519");
     let name = |index: u16| format!("load-{}{index}", if is_standard { "fix-" } else { "" });
@@ -92,9 +94,11 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         in_flight_max: args.in_flight as usize,
         ..LoadOptions::new(venue.ws.clone(), credentials, symbols)
     };
+    let conditions = conditions::describe(&state, since.as_secs());
+    writeln!(out, "{conditions}")?;
     let has_passed = match args.rate[..] {
         [rate] if args.report.is_none() => run_one(options, rate, signals, out),
-        _ => run_sweep(args, &venue, &options, signals, out),
+        _ => run_sweep(args, &venue, &options, &conditions, signals, out),
     };
     for key in &keys {
         // The server may be down, which is the point of some runs.
@@ -124,13 +128,14 @@ fn run_sweep(
     args: &arguments::Load,
     venue: &Venue,
     options: &LoadOptions,
+    conditions: &str,
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<bool> {
     let runs = sweep::run_each(options, &args.rate, venue.has_our_clock()?, signals, out)?;
     if let Some(file) = &args.report {
         let method = format!(
-            "{} s at each rate, via {}, on {} connections and {} symbols.",
+            "{conditions}. {} s at each rate, via {}, on {} connections and {} symbols.",
             args.seconds,
             args.via,
             args.connections,

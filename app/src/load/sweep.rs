@@ -29,16 +29,19 @@ pub(super) fn microseconds(times: &Percentiles) -> Option<[u64; 4]> {
     (times.count > 0).then(|| values_ns.map(|ns| ns.div_ceil(1_000)))
 }
 
+/// The texts of [`PERCENTILES`].
+pub(super) fn latency_cells(times: &Percentiles) -> [String; 4] {
+    match microseconds(times) {
+        Some(values) => values.map(|value| value.to_string()),
+        None => PERCENTILES.map(|_| "-".to_owned()),
+    }
+}
+
 impl Run {
     /// The rate, the responses per second, and the latencies of responses and of trades.
-    pub(super) fn cells(&self) -> Vec<String> {
+    fn cells(&self) -> Vec<String> {
         let mut cells = vec![self.rate.to_string(), self.report.throughput.to_string()];
-        for times in [&self.report.latency, &self.trades] {
-            match microseconds(times) {
-                Some(values) => cells.extend(values.map(|value| value.to_string())),
-                None => cells.extend(PERCENTILES.map(|_| "-".to_owned())),
-            }
-        }
+        cells.extend([&self.report.latency, &self.trades].into_iter().flat_map(latency_cells));
         cells
     }
 }

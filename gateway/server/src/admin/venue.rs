@@ -10,7 +10,7 @@ use protocol::rules::{RULES_STRICT_FUTURES, SKIPPED_ORDER_ID_MAX};
 use protocol::trading_day::SetPhase;
 use protocol::{Envelope, InstrumentStatus, OrderId};
 use serde::Deserialize;
-use status::EnginePlacement;
+use status::{EnginePlacement, WaitStrategy};
 
 use super::futures::write_contract;
 use super::request::{Admin, AdminResult, list, object, rejection};
@@ -50,7 +50,9 @@ impl Admin<'_> {
         let node = self.gateway.host.node.state();
         Ok(object(|json| {
             json.flag_field("isRunning", node.is_running);
+            json.text_field("version", env!("CARGO_PKG_VERSION"));
             json.text_field("durability", &node.durability);
+            json.flag_field("isPolling", self.gateway.options.waiting != WaitStrategy::Park);
             write_engine_placement(json, node.engine.as_ref());
             json.time_field("serverTime", core.now());
             json.number_field("clockApartMs", clock_apart_ms);

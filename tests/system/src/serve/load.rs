@@ -78,6 +78,9 @@ fn several_rates_give_a_row_each_and_a_chart() {
     assert!(load.wait().success());
     let output = load.output();
     let page = fs::read_to_string(folder.path().join("chart.html")).unwrap();
+    let conditions =
+        format!(", outcry {}, without --low-latency, durability ", env!("CARGO_PKG_VERSION"));
+    assert!(output.contains(&conditions) && page.contains(&conditions), "{output}");
     for rate in [60, 30] {
         let mut rows = output.lines().map(|line| {
             Vec::from_iter(line.split_whitespace().map_while(|cell| cell.parse::<u64>().ok()))

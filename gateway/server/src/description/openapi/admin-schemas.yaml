@@ -1,11 +1,13 @@
     State:
       description: "`sequence` and `stamp` are the number and the time of the newest command that this gateway has seen."
       type: object
-      required: [isRunning, durability, serverTime, clockApartMs, sequence, stamp, rulesVersion, stateHash,
-        cursors, connections, pending]
+      required: [isRunning, version, durability, isPolling, serverTime, clockApartMs, sequence, stamp, rulesVersion,
+        stateHash, cursors, connections, pending]
       properties:
         isRunning: { type: boolean }
+        version: { type: string }
         durability: { type: string }
+        isPolling: { type: boolean, description: "The order threads never sleep, as with --low-latency" }
         engine: { $ref: "#/components/schemas/Engine" }
         demoFolder: { type: string, description: The folder with a demo's demo.env. }
         serverTime: { $ref: "#/components/schemas/Time" }
