@@ -334,6 +334,17 @@ mod tests {
     }
 
     #[test]
+    fn low_latency_on_another_command_leads_to_serve() {
+        for command in ["exec", "cluster", "drill", "drill failover"] {
+            let line = format!("outcry {command} --low-latency");
+            let words = Vec::from_iter(line.split(' ').map(str::to_owned));
+            let error = Cli::try_parse_from(&words).unwrap_err();
+            let text = tips::add(error, &Cli::command(), &words[1..], &|| None).to_string();
+            assert!(text.contains("`outcry serve --demo --low-latency`"), "{text}");
+        }
+    }
+
+    #[test]
     fn a_corrected_line_has_no_secret() {
         let line =
             "outcry demo --set admin.token=hunter2 --set report.url=postgres://a:hunter2@db.test";

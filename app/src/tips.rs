@@ -110,6 +110,9 @@ fn tip(
             "to stop the exchange, press Ctrl-C in its terminal, or send it SIGTERM".to_owned(),
         );
     }
+    if let Some(advice) = flag_advice(error, &name) {
+        return Some(advice.to_owned());
+    }
     let first_accepted = |lines: Vec<Line>| lines.into_iter().find(|line| is_accepted(root, line));
     // With more words, the user has named the symbol or the account.
     let synonym = |right: &str| if words.len() == 1 { adapted(right) } else { right.to_owned() };
@@ -156,6 +159,22 @@ fn tip(
         Some(example) => Some(format!("an example is `outcry {}`", adapted(example))),
         None if depth == 0 => Some("`outcry --help` lists the commands".to_owned()),
         None => None,
+    }
+}
+
+/// For an unknown flag that no similar one replaces.
+fn flag_advice(error: &clap::Error, command: &str) -> Option<&'static str> {
+    if error.kind() != ErrorKind::UnknownArgument {
+        return None;
+    }
+    match (command, error.get(ContextKind::InvalidArg)?.to_string().as_str()) {
+        ("load", "--duration") => {
+            Some("give the duration in seconds, as in `outcry load --seconds 10`")
+        }
+        (_, "--low-latency") => Some(
+            "--low-latency is a mode of an exchange that is no cluster: start that with `outcry serve --demo --low-latency`",
+        ),
+        _ => None,
     }
 }
 
@@ -222,6 +241,10 @@ fn corrected_arguments(error: &clap::Error, command: &str, words: &[String]) -> 
             lines.push(replaced(words, 1, 2, &[&format!("{other}={one}")]));
         }
         _ => {}
+    }
+    if command == "load" && words.iter().any(|word| word.contains(",0")) {
+        // No rate begins with 0, so such a comma separates thousands.
+        lines.push(words.iter().map(|word| word.replace(",0", "0")).collect());
     }
     let named = error.get(ContextKind::InvalidValue).or(error.get(ContextKind::InvalidArg));
     let wrong = named.map(ContextValue::to_string).unwrap_or_default();

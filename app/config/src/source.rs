@@ -79,6 +79,10 @@ pub(crate) fn did_you_mean<'n>(text: &str, known: impl IntoIterator<Item = &'n s
             false => damerau_levenshtein(&text, &known),
         }
     };
+    // It resembles the section `latency`, which is not meant.
+    if text.ends_with("low_latency") {
+        return " (it is a flag: `outcry serve --low-latency`)".to_owned();
+    }
     let near = known.into_iter().map(|name| (typos(name), name));
     let near =
         near.filter(|(typos, name)| typos * CHARACTERS_PER_TYPO <= text.len().max(name.len()));
@@ -124,6 +128,7 @@ mod tests {
         check("tick_szie", " (did you mean `tick_size`?)");
         check("Tick-Size", " (did you mean `tick_size`?)");
         check("log.durabilty", " (did you mean `log.durability`?)");
+        check("threads.low-latency", " (it is a flag: `outcry serve --low-latency`)");
         check("listen", " (did you mean `server.listen`?)");
         check("alcie", " (did you mean `alice`?)");
         for far in ["", "bob", "colour"] {

@@ -5,6 +5,7 @@ mod conditions;
 mod problems;
 mod sweep;
 
+use std::ffi::OsStr;
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -36,7 +37,15 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         "only Binance FIX has SBE, and it needs Ed25519 keys: remove --key-type"
     );
     ensure!(args.rate.len() <= RATES_MAX, "--rate takes at most {RATES_MAX} rates");
+    check_separator(&args.rate)?;
     if let Some(file) = &args.report {
+        let is_html =
+            |ending: &OsStr| ["html", "htm"].iter().any(|html| ending.eq_ignore_ascii_case(html));
+        ensure!(
+            file.extension().is_none_or(is_html),
+            "the report is an HTML page, which a browser can print: write --report {}",
+            file.with_extension("html").display()
+        );
         // Now, so that no measurement is lost to a wrong path.
         let opened = std::fs::File::options().create(true).append(true).open(file);
         opened
@@ -105,6 +114,17 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         let _ = venue.remove_key(key);
     }
     has_passed
+}
+
+/// A comma separates rates, but `1,500` more likely means one.
+fn check_separator(rates: &[u64]) -> Result<()> {
+    let [thousands @ 1..100, rest @ 100..1_000] = *rates else { return Ok(()) };
+    let advice = format!(
+        "--rate {thousands},{rest} means the two rates {thousands} and {rest}: for one, write --rate {thousands}{rest}"
+    );
+    ensure!(thousands >= 10, "{advice}, and for both, --rate {rest},{thousands}");
+    warn!("{advice}");
+    Ok(())
 }
 
 fn run_one(

@@ -52,13 +52,20 @@ fn fix_and_sbe_clients_place_cancel_and_trade() {
 }
 
 #[test]
-fn a_missing_fix_port_or_flag_is_named() {
+fn a_mistake_gets_its_next_step() {
     let folder = tempfile::tempdir().unwrap();
     let env = "BASE_HTTP=http://127.0.0.1:1\nBASE_WS=ws://127.0.0.1:1\nADMIN_TOKEN=token\n";
     for (line, arguments, expected) in [
         ("", "--via fix", "there is no FIX_OE"),
         ("FIX_OE=127.0.0.1", "--via fix", "FIX_OE must be HOST:PORT"),
         ("", "--key-type hmac", "add --via fix"),
+        ("", "--rate 1,500", "write --rate 1500, and for both, --rate 500,1"),
+        ("", "--rate 20,000", "try `outcry load --env env --rate 20000`"),
+        ("", "--rate 1,000,5,000", "--rate 1000,5000`"),
+        ("", "--report x.pdf", "write --report x.html"),
+        ("", "--duration 10s", "`outcry load --seconds 10`"),
+        ("", "--duration=10", "`outcry load --seconds 10`"),
+        ("", "--low-latency", "`outcry serve --demo --low-latency`"),
     ] {
         fs::write(folder.path().join("env"), format!("{env}{line}")).unwrap();
         let mut load = load(folder.path(), &format!("--env env {arguments}"));
