@@ -146,7 +146,7 @@ fn tables(report: &Report, enforce_targets: bool) -> String {
     };
     format!(
         "<h2>Results by fault</h2>\n{}<dl class=\"notes\"><dt>Marks<dd>A dot: all is well. {triangle}\
-         A square: a guarantee was violated.{NOTES}</dl>\n\
+         A ring: it was not checked, or only in part. A square: a guarantee was violated.{NOTES}</dl>\n\
          <h2>What the clients saw</h2>\n{}<dl class=\"notes\">{CLIENT_NOTES}{rejections}</dl>\n",
         table(report, &columns, enforce_targets),
         table(report, &CLIENT_COLUMNS, enforce_targets),
