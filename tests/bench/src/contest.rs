@@ -111,24 +111,6 @@ pub(crate) fn ours() -> Vec<Contestant> {
     all
 }
 
-/// One round on mix a: the speed of the pipeline with `memory`, as a share of the engine's.
-pub(crate) fn pipeline_share() -> Result<f64> {
-    let (workload, contestants) = (Workload::generate(Mix::A, FULL_SIZE), ours());
-    let speed = |role| -> Result<f64> {
-        let contestant =
-            contestants.iter().find(|it| it.role == role).ok_or("no such contestant")?;
-        let mut measurements = Measurements::default();
-        expect(
-            Mix::A,
-            &contestant.name,
-            contestant.time(&workload, &mut measurements)?,
-            Mix::A.expected(),
-        )?;
-        Ok(measurements.per_second())
-    };
-    Ok(speed(Role::Path(Durability::Memory))? / speed(Role::Engine)?)
-}
-
 /// Plays an operation file on one contestant. The child process that counts instructions runs this.
 pub(crate) fn play(contestants: &[Contestant], name: &str, file: &Path) -> Result<()> {
     let contestant = contestants.iter().find(|it| it.name == name).ok_or("no such contestant")?;

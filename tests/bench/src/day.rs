@@ -20,9 +20,8 @@ use node::venue::VenueState;
 use protocol::text::grouped;
 use sdk::{Credentials, Rest};
 
-use crate::comparison::check_all_accepted;
-use crate::gateway_bench::Server;
-use crate::peak::check_mix;
+use crate::peak::{check_all_accepted, check_mix};
+use crate::server::Server;
 use crate::{Result, machine};
 
 const MINUTE: Duration = Duration::from_secs(60);

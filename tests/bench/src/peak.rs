@@ -17,8 +17,7 @@ use load::{
 use protocol::text::grouped;
 use sdk::Rest;
 
-use crate::comparison::check_all_accepted;
-use crate::gateway_bench::Server;
+use crate::server::Server;
 use crate::{Result, machine};
 
 /// A rate holds if every order is sent and gets a response, and p99 stays below this.
@@ -105,6 +104,17 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
 fn holds(report: &LoadReport, rate: u64) -> bool {
     // Orders that became due in the last millisecond may be unsent.
     report.never_sent <= rate / 1_000 && Duration::from_nanos(report.latency.p99_ns) < P99_MAX
+}
+
+/// A server that rejects or drops orders would look fast, so that is an error.
+pub(crate) fn check_all_accepted(report: &LoadReport) -> Result<()> {
+    /// The error code of a cancel whose order was filled meanwhile.
+    const CANCEL_RACE: i64 = -2011;
+    let races = report.rejected.get(&CANCEL_RACE).copied().unwrap_or(0);
+    if report.responses == 0 || report.missing_responses > 0 || report.rejected_total() > races {
+        return Err(format!("orders were rejected or not answered:\n{report}").into());
+    }
+    Ok(())
 }
 
 /// Checks that each symbol had at least half of an even share of the requests, in the stated mix. Returns

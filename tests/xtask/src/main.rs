@@ -51,10 +51,8 @@ usage: cargo xtask <what>
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
   bench order [...]            instructions per order of the whole server, by stage and protocol; needs valgrind
-  bench futures|cluster|gateway|peak|day|readers|feed|measuring|close|week|restart|mirror|backtest|wires [...]
+  bench futures|cluster|peak|day|close|restart|backtest|wires [...]
                                release benchmarks; further arguments go to the bench
-  bench gateway --against BINARY
-                               this build beside another one, under six loads
   bench operations a|b|c FILE  writes an operation file, for `outcry bench engine --ops`
   crash [--serve | --processes] [--runs N]
                                kills the simulator N times (1000), the server under load (500), or a node
@@ -155,11 +153,7 @@ fn build_release(root: &Path) -> Result<PathBuf> {
 fn run_bench(root: &Path, arguments: &[&str]) -> Result<()> {
     call(cargo(root).args(["build", "--release", "-p", "outcry", "-p", "bench"]))?;
     let built = target_folder(root).join("release");
-    call(Command::new(built.join("bench")).args(arguments))?;
-    if arguments == ["feed"] {
-        call(Command::new(root.join("tests/bench/feed/run.py")).arg(built.join("outcry")))?;
-    }
-    Ok(())
+    call(Command::new(built.join("bench")).args(arguments))
 }
 
 /// Runs the engine benchmark, which is a separate workspace. It uses this workspace's profiles (a manifest is

@@ -12,8 +12,8 @@ use protocol::{MILLISECOND_NS, SECOND_NS};
 use tempfile::TempDir;
 
 use crate::Result;
-use crate::gateway_bench::Server;
 use crate::sandbox::outcry;
+use crate::server::Server;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_micros(50);

@@ -10,8 +10,8 @@ use load::fix_client::FixKey;
 use serde_json::json;
 
 use super::traders::{Protocol, Request, Trader};
-use crate::gateway_bench::Server;
 use crate::sandbox::outcry;
+use crate::server::Server;
 use crate::{Result, machine};
 
 const STOCKS: usize = 100;

@@ -2,15 +2,15 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use tungstenite::client::IntoClientRequest;
 use websocket::frame::{push_masked, split_frame};
 
-use super::exchange::TIMEOUT;
 use crate::Result;
-use crate::gateway_bench::Server;
+use crate::server::Server;
 
+const TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) const READ_BYTES: usize = 256 * 1024;
 /// The first byte of a complete WebSocket frame.
 const TEXT_FRAME: u8 = 0x81;

@@ -32,8 +32,8 @@ use super::compare::{interleaved, median_ratio, microseconds, percentile, verdic
 use super::link::Link;
 use super::traders::{Protocol, Request, Trader};
 use crate::Result;
-use crate::gateway_bench::Server;
 use crate::measurements::median;
+use crate::server::Server;
 
 /// Each has a symbol of its own, a maker and a taker.
 const PAIRS: usize = 4;

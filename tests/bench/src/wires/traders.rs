@@ -10,10 +10,9 @@ use load::fix_client::{self, FixKey, FixSession};
 use protocol::Side;
 use sbe::template;
 
-use super::exchange::{now_ns, number_after};
 use super::link::{Link, READ_BYTES, text_frame};
 use crate::Result;
-use crate::gateway_bench::Server;
+use crate::server::Server;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Protocol {
@@ -86,7 +85,7 @@ impl Trader {
             responses_due: 0,
         };
         if let (Some(_), FixKey::Ed25519(api_key, private)) = (path, &key) {
-            let timestamp = now_ns() / 1_000_000;
+            let timestamp = platform::now_ns() / 1_000_000;
             let signature =
                 private.sign(format!("apiKey={api_key}&timestamp={timestamp}").as_bytes());
             trader.call(
@@ -115,7 +114,7 @@ impl Trader {
         let Some(session) = &mut self.fix else {
             let common = format!(
                 r#""symbol":"{symbol}","newClientOrderId":"o{id}","timestamp":{}"#,
-                now_ns() / 1_000_000
+                platform::now_ns() / 1_000_000
             );
             let time_in_force = if side == Side::Buy { "IOC" } else { "GTC" };
             match request {
@@ -259,4 +258,9 @@ fn of_fix_sbe(bytes: &[u8]) -> Result<Received> {
         template::fix::HEARTBEAT => Ok(Received::Other),
         _ => Err(format!("a request was rejected: {}", sbe::FIX.decode(bytes)?.to_json()).into()),
     }
+}
+
+/// The digits that follow `prefix`.
+fn number_after(text: &str, prefix: &str) -> Option<u64> {
+    text.split_once(prefix)?.1.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
 }
