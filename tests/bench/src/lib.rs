@@ -10,6 +10,7 @@ pub mod day;
 pub mod engine_bench;
 pub mod futures_bench;
 pub mod instructions;
+pub mod latency;
 pub mod machine;
 pub mod measurements;
 pub mod order;

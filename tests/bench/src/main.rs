@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
-    Result, backtest_bench, cluster_bench, day, engine_bench, futures_bench, order, peak,
+    Result, backtest_bench, cluster_bench, day, engine_bench, futures_bench, latency, order, peak,
     restart_bench, wires,
 };
 use clap::Parser;
@@ -20,6 +20,8 @@ enum Arguments {
     Futures(futures_bench::Arguments),
     /// Three nodes that share one log, beside one that is alone
     Cluster(cluster_bench::Arguments),
+    /// The time of a bot's order and trade on the demo, with and without --low-latency, beside an echo server
+    Latency(latency::Arguments),
     /// Instructions per order of the whole server, by stage and protocol
     Order(order::Arguments),
     /// The specified peak on 100 symbols, or the highest rate below it that holds
@@ -64,6 +66,7 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Futures(arguments) => futures_bench::run(&arguments, print),
         Arguments::Cluster(arguments) => cluster_bench::run(&arguments, print),
         Arguments::Close(arguments) => wires::close::run(&arguments, print),
+        Arguments::Latency(arguments) => latency::run(&arguments, print),
         Arguments::Order(arguments) => order::run(&arguments, print),
         Arguments::Peak(arguments) => peak::run(&arguments, print),
         Arguments::Day(arguments) => day::run(&arguments, print),

@@ -79,6 +79,11 @@ pub fn median(values: &[u64]) -> u64 {
     sorted.get(sorted.len() / 2).copied().unwrap_or(0)
 }
 
+/// The digits that follow `prefix`. A timed client has no time to parse JSON.
+pub(crate) fn number_after(text: &str, prefix: &str) -> Option<u64> {
+    text.split_once(prefix)?.1.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
+}
+
 /// A line of the report: name, operations per second, percentiles in nanoseconds.
 impl fmt::Display for Measurements {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

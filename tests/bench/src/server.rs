@@ -131,19 +131,6 @@ impl Server {
         sdk::Rest::new(&self.http()).with_token(TOKEN)
     }
 
-    /// Errors: its request log has had fewer requests than this.
-    pub(crate) fn check_logged(&self, requests: u64) -> Result<()> {
-        // No entry has so high a number, so only the counts come.
-        let route = format!("requests?after={}", u64::MAX);
-        let page = self.admin().admin("GET", &route, &serde_json::Value::Null)?.success()?;
-        if page["newest"].as_u64() < Some(requests) {
-            return Err(
-                format!("the request log has {} of {requests} requests", page["newest"]).into()
-            );
-        }
-        Ok(())
-    }
-
     /// Its resident memory without mapped files.
     pub(crate) fn heap_bytes(&self) -> u64 {
         let status =
@@ -177,6 +164,17 @@ impl Server {
     pub(crate) fn ed25519_key(&self, account: usize) -> Result<FixKey> {
         Ok(self.venue.ed25519_key(&format!("load-{account}"))?)
     }
+}
+
+/// Errors: the exchange's request log has had fewer requests than this.
+pub(crate) fn check_logged(admin: &sdk::Rest, requests: u64) -> Result<()> {
+    // No entry has so high a number, so only the counts come.
+    let route = format!("requests?after={}", u64::MAX);
+    let page = admin.admin("GET", &route, &serde_json::Value::Null)?.success()?;
+    if page["newest"].as_u64() < Some(requests) {
+        return Err(format!("the request log has {} of {requests} requests", page["newest"]).into());
+    }
+    Ok(())
 }
 
 fn start_process(command: &Command, folders: &Folders) -> Result<(Process, Venue)> {

@@ -28,6 +28,7 @@ use self::stages::{STAGES, by_stage};
 use self::stepped_server::SteppedServer;
 use crate::Result;
 use crate::peak::{MIX_PERCENT, TOLERANCE_POINTS, fix_address, fix_options};
+use crate::server::check_logged;
 
 const ACCOUNTS: usize = 8;
 /// Single orders arrive at the average rate of a day, and full batches at that of a peak.
@@ -125,7 +126,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
             counts.push(count);
         }
         if via == Via::JsonLogged {
-            client.server.server.check_logged(client.batches.report().responses)?;
+            check_logged(&client.server.server.admin(), client.batches.report().responses)?;
         }
     }
     print_stages(&counts, print);

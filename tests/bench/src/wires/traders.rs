@@ -12,6 +12,7 @@ use sbe::template;
 
 use super::link::{Link, READ_BYTES, text_frame};
 use crate::Result;
+use crate::measurements::number_after;
 use crate::server::Server;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -258,9 +259,4 @@ fn of_fix_sbe(bytes: &[u8]) -> Result<Received> {
         template::fix::HEARTBEAT => Ok(Received::Other),
         _ => Err(format!("a request was rejected: {}", sbe::FIX.decode(bytes)?.to_json()).into()),
     }
-}
-
-/// The digits that follow `prefix`.
-fn number_after(text: &str, prefix: &str) -> Option<u64> {
-    text.split_once(prefix)?.1.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
 }
