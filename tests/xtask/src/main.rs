@@ -19,6 +19,7 @@ mod soak;
 mod soak_cluster;
 mod source;
 mod structure;
+mod test_times;
 mod testing;
 mod tidy;
 

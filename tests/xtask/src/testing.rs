@@ -2,6 +2,7 @@
 
 use crate::cargo::{call, cargo, output, target_folder};
 use crate::scope::Scope;
+use crate::test_times;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -13,6 +14,7 @@ use std::{env, fs, thread};
 pub(crate) const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
 /// Many tests wait for a server or a disk, so more of them run at once than there are cores.
 const TESTS_PER_CORE: usize = 2;
+const TEST_THREADS: &str = "RUST_TEST_THREADS";
 
 /// Installs the programs that the tests need, and runs the tests.
 pub(crate) fn run(root: &Path, scope: Scope, arguments: &[&str]) -> Result<()> {
@@ -27,7 +29,13 @@ pub(crate) fn run(root: &Path, scope: Scope, arguments: &[&str]) -> Result<()> {
     with_skip_log(root, |log| {
         let mut tests = cargo_test(root)?;
         tests.args(scope.arguments()).arg("--no-fail-fast");
-        call(tests.args(arguments).env(SKIP_LOG, log))
+        tests.args(arguments).env(SKIP_LOG, log);
+        // An argument may change the order of the tests, their threads or their output.
+        if arguments.is_empty() {
+            test_times::run(&mut tests, test_threads()?)
+        } else {
+            call(&mut tests)
+        }
     })
 }
 
@@ -86,11 +94,15 @@ pub(crate) fn set_variables(command: &mut Command) -> Result<()> {
     if let Some(library) = faketime.filter(|_| env::var_os("FAKETIME_LIBRARY").is_none()) {
         command.env("FAKETIME_LIBRARY", library);
     }
-    if env::var_os("RUST_TEST_THREADS").is_none() {
-        let threads = thread::available_parallelism()?.get() * TESTS_PER_CORE;
-        command.env("RUST_TEST_THREADS", threads.to_string());
-    }
+    command.env(TEST_THREADS, test_threads()?.to_string());
     Ok(())
+}
+
+fn test_threads() -> Result<usize> {
+    match env::var(TEST_THREADS) {
+        Ok(threads) => threads.parse().with_context(|| format!("{TEST_THREADS} must be a number")),
+        Err(_) => Ok(thread::available_parallelism()?.get() * TESTS_PER_CORE),
+    }
 }
 
 /// The tests of one crate whose names contain `filter`. For `outcry` these are the system tests.
