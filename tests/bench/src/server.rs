@@ -150,14 +150,30 @@ impl Server {
             .to_owned())
     }
 
+    pub(crate) fn symbols(&self) -> Result<Vec<LoadSymbol>> {
+        Ok(self.venue.all_symbols()?.0)
+    }
+
+    /// Opens accounts that have every asset.
     pub(crate) fn accounts(&self, count: usize) -> Result<(Vec<Credentials>, Vec<LoadSymbol>)> {
         let (symbols, assets) = self.venue.all_symbols()?;
-        let names = (1..=count).map(|index| format!("load-{index}"));
+        Ok((self.accounts_with(count, &assets)?, symbols))
+    }
+
+    pub(crate) fn accounts_with(
+        &self,
+        count: usize,
+        assets: &[String],
+    ) -> Result<Vec<Credentials>> {
         let mut credentials = Vec::new();
-        for name in names {
-            credentials.push(self.venue.account(&name, &assets)?);
+        for name in Server::account_names(count) {
+            credentials.push(self.venue.account(&name, assets)?);
         }
-        Ok((credentials, symbols))
+        Ok(credentials)
+    }
+
+    pub(crate) fn account_names(count: usize) -> impl Iterator<Item = String> {
+        (1..=count).map(|index| format!("load-{index}"))
     }
 
     /// Adds a key to one of the accounts, which are numbered from 1.

@@ -8,6 +8,7 @@
 mod profile;
 mod recorded;
 mod rest;
+mod short_sellers;
 mod stages;
 mod stepped_server;
 
@@ -66,6 +67,9 @@ pub struct Arguments {
     /// The number of symbols; with one, the warm-up fills each account's history of closed orders
     #[arg(long, default_value_t = 100, conflicts_with_all = ["check", "record"])]
     symbols: usize,
+    /// Trade stocks, with accounts that sell them short and hold a position in each
+    #[arg(long, conflicts_with_all = ["check", "record"])]
+    short_sales: bool,
     /// Override a setting of the exchange
     #[arg(long = "set", value_name = "KEY=VALUE", conflicts_with_all = ["check", "record"])]
     set: Vec<String>,
@@ -125,6 +129,9 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
             print(&format!("{}: {} instructions per order", count.name, grouped(count.total)));
             counts.push(count);
         }
+        if arguments.short_sales {
+            short_sellers::check_positions(&client.server.server, ACCOUNTS, arguments.symbols)?;
+        }
         if via == Via::JsonLogged {
             check_logged(&client.server.server.admin(), client.batches.report().responses)?;
         }
@@ -182,6 +189,9 @@ impl Client {
         if via == Via::JsonLogged {
             settings.extend(LOGGED_SETTINGS);
         }
+        if arguments.short_sales {
+            settings.push(short_sellers::SETTING);
+        }
         settings.extend(arguments.set.iter().map(String::as_str));
         if matches!(via, Via::Fix | Via::FixSbe | Via::StandardFix | Via::StandardFix42) {
             settings.push("fix.order_entry=127.0.0.1:0");
@@ -191,7 +201,11 @@ impl Client {
             arguments.symbols,
             &settings,
             |server| {
-                let (credentials, symbols) = server.accounts(ACCOUNTS)?;
+                let (credentials, symbols) = if arguments.short_sales {
+                    (short_sellers::open(server, ACCOUNTS)?, server.symbols()?)
+                } else {
+                    server.accounts(ACCOUNTS)?
+                };
                 if via == Via::JsonLogged {
                     let ordinary = json!({ "permissions": ["TRADE", "USER_DATA"] });
                     for sdk::Credentials { key, .. } in &credentials {
