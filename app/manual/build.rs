@@ -6,6 +6,15 @@ use std::path::Path;
 use std::{env, fs};
 
 const SECTIONS: [&str; 5] = ["start", "guides", "concepts", "operate", "reference"];
+/// The files that pages tell a reader to copy, by their paths in the repository.
+const EXAMPLES: [&str; 6] = [
+    "clients/examples/nautilus_futures.py",
+    "clients/examples/nautilus_spot.py",
+    "clients/examples/obi.html",
+    "clients/examples/study.py",
+    "packages/deploy/drill-cluster.toml",
+    "packages/deploy/nginx.conf",
+];
 
 #[allow(clippy::print_stdout, reason = "cargo reads it")]
 fn main() -> Result<(), Box<dyn Error>> {
@@ -19,8 +28,11 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         names.sort();
         for name in names.iter().filter(|name| name.ends_with(".md") || name.ends_with(".toml")) {
-            writeln!(entries, "page!({:?}),", format!("{section}/{name}"))?;
+            writeln!(entries, "page!({:?}),", format!("docs/{section}/{name}"))?;
         }
+    }
+    for path in EXAMPLES {
+        writeln!(entries, "page!({path:?}),")?;
     }
     fs::write(Path::new(&env::var("OUT_DIR")?).join("pages.rs"), format!("&[{entries}]"))?;
     Ok(())

@@ -15,7 +15,7 @@ pub struct Docs {
 }
 
 struct Page {
-    /// Its path below `docs`.
+    /// Its path in the repository.
     path: &'static str,
     text: &'static str,
 }
@@ -24,7 +24,7 @@ macro_rules! page {
     ($path:literal) => {
         Page {
             path: $path,
-            text: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/", $path)),
+            text: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../", $path)),
         }
     };
 }
@@ -33,11 +33,13 @@ static PAGES: &[Page] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
 impl Page {
     fn name(&self) -> &'static str {
-        self.path.trim_end_matches(".md")
+        self.path.trim_start_matches("docs/").trim_end_matches(".md")
     }
 
+    /// The first line, without the marks of a heading or a comment.
     fn title(&self) -> &'static str {
-        self.text.lines().next().unwrap_or_default().trim_start_matches("# ")
+        let line = self.text.lines().next().unwrap_or_default();
+        line.trim_matches(['#', '"', '<', '!', '-', '>', ' '])
     }
 }
 

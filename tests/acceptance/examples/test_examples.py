@@ -2,7 +2,7 @@
 
 import json
 import shutil
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import pytest
 from support.commands import background, client_environment, run
@@ -44,7 +44,9 @@ def examples(page):
     return found
 
 
-CLIENTS = examples("docs/start/clients.md")
+NAUTILUS = Example("python", "nautilus_trader==1.231.0", (ROOT / "clients/examples/nautilus_spot.py").read_text())
+NAUTILUS_FUTURES = replace(NAUTILUS, code=(ROOT / "clients/examples/nautilus_futures.py").read_text())
+CLIENTS = [*examples("docs/start/clients.md"), NAUTILUS, NAUTILUS_FUTURES]
 FANOUT = [Example("python", "nats-py==2.17.0", (ROOT / "clients/examples/nats_book.py").read_text())]
 LOCKSTEP = [Example("python", "ccxt==4.5.90", (ROOT / "clients/examples/lockstep_bot.py").read_text())]
 

@@ -18,7 +18,6 @@ BOT = block(PAGE, "python", "obi_bot.py")
 
 
 def study(terminal, files):
-    (terminal.folder / "study.py").write_text(block(PAGE, "python", "study.py"))
     return run("sh", "-ec", STUDY.replace("binance.gz", files), cwd=terminal.folder, env=terminal.env)
 
 

@@ -9,15 +9,14 @@ from pathlib import Path
 
 from support.commands import background
 from support.exchange import reserved_port
-from support.manual import block
-from support.paths import CACHE
+from support.paths import CACHE, ROOT
 from support.skips import skip
 from support.wait import until
 
 
 def balancer_of_the_manual(urls: Sequence[str]) -> str:
     """The manual's configuration for three nodes at these addresses."""
-    text = block("docs/operate/cluster.md", "nginx")
+    text = (ROOT / "packages/deploy/nginx.conf").read_text()
     text = re.sub(r"10\.0\.0\.(\d):8080", lambda found: urls[int(found[1]) - 1].removeprefix("http://"), text)
     assert "10.0.0." not in text and text.count("max_fails") == len(urls)
     return text

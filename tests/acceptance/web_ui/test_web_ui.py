@@ -6,7 +6,6 @@ import sys
 from graphlib import TopologicalSorter
 
 from support.commands import run
-from support.manual import block
 from support.paths import ROOT
 from support.wait import away_from_midnight
 
@@ -41,7 +40,7 @@ def test_the_owner_sees_requests_and_moves_a_price(run_in_browser, binary):
 
 
 def test_the_venues_view_and_a_page_of_ones_own_show_the_generated_venues(run_in_browser, binary):
-    page = block("docs/guides/market-data.md", "html", "obi.html")
+    page = (ROOT / "clients/examples/obi.html").read_text()
     assert "everything passed" in run_in_browser("venues.js", binary, page)
 
 

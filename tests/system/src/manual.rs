@@ -280,6 +280,29 @@ fn codes_that_the_page_about_binance_names_are_given_somewhere() {
     }
 }
 
+fn printed_page(name: &str) -> String {
+    let mut docs = std::process::Command::new(env!("CARGO_BIN_EXE_outcry"));
+    let output = docs.args(["docs", name]).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn the_program_prints_each_file_that_a_page_asks_it_for() {
+    let mut names = BTreeSet::new();
+    for page in pages() {
+        let text = read(&page);
+        let cited = text.split("outcry docs ").skip(1);
+        let words = cited.filter_map(|rest| rest.split([' ', '`', '\n']).next());
+        names.extend(words.filter(|word| word.contains('.')).map(str::to_owned));
+    }
+    assert!(names.contains("nginx.conf"), "{names:?}");
+    for name in names {
+        assert!(!printed_page(&name).is_empty(), "{name}");
+    }
+    assert_eq!(printed_page("nginx.conf"), read("packages/deploy/nginx.conf"));
+}
+
 #[test]
 fn the_index_links_to_every_page() {
     let index = read("docs/README.md");

@@ -5,13 +5,13 @@ use std::fs;
 use super::child::{PROGRAM, TOKEN, command};
 use super::cluster::three;
 
-const MANUAL: &str = include_str!("../../../../docs/operate/drills.md");
+const EXAMPLE: &str = include_str!("../../../../packages/deploy/drill-cluster.toml");
 
 #[test]
 fn the_manuals_copy_passes_and_a_command_without_effect_fails() {
     let folder = tempfile::tempdir().unwrap();
     let (settings, servers) = three(folder.path(), |setting| setting);
-    let logs = MANUAL.split_once("logs = \"\"\"").unwrap().1.split_once("\"\"\"").unwrap().0;
+    let logs = EXAMPLE.split_once("logs = \"\"\"").unwrap().1.split_once("\"\"\"").unwrap().0;
     let logs =
         logs.replace("ssh host1", "sh -c").replace("outcry backup", &format!("{PROGRAM} backup"));
     let mut text = format!("token = \"{TOKEN}\"\nsymbol = \"LTCUSDT\"\n");
