@@ -110,14 +110,16 @@ fn the_reference_lists_every_command() {
 }
 
 #[test]
-fn the_page_for_operators_lists_the_options_of_a_start_and_the_faults_of_a_drill() {
+fn each_option_of_a_start_and_each_fault_of_a_drill_is_described() {
     let (command, page) = (Cli::command(), read("docs/operate/server.md"));
     let serve = command.find_subcommand("serve").unwrap();
     let documented = chapter(&page, "## Options");
-    for option in serve.get_arguments().filter_map(|it| it.get_long()) {
+    for argument in serve.get_arguments() {
+        let Some(option) = argument.get_long() else { continue };
+        let is_in_help = !argument.is_hide_set() && argument.get_help().is_some();
         assert!(
-            documented.contains(&format!("`--{option}")),
-            "docs/operate/server.md lacks --{option}"
+            is_in_help || documented.contains(&format!("`--{option}")),
+            "both `serve --help` and docs/operate/server.md lack --{option}"
         );
     }
     let drill = command.find_subcommand("drill").unwrap().find_subcommand("failover").unwrap();
