@@ -749,12 +749,14 @@ fn the_documentation_has_a_row_for_every_setting() {
     for setting in SETTINGS.iter() {
         let empty = if setting.allowed().starts_with("a list") { "[]" } else { "\"\"" };
         let default = if setting.default.is_empty() { empty } else { setting.default };
-        let row = format!(
-            "| `{}` | `{default}` | {} | {} |",
-            setting.key,
-            setting.allowed(),
-            setting.about
-        );
+        let allowed = setting.allowed();
+        // The page explains these two forms once, above its table.
+        let allowed = match allowed.as_str() {
+            "PORT (on 127.0.0.1) or ADDRESS:PORT; port 0: a free one; empty: off" => "an address",
+            "a path of a PEM file; empty: none" => "a PEM file",
+            other => other,
+        };
+        let row = format!("| `{}` | `{default}` | {allowed} | {} |", setting.key, setting.about);
         assert!(DOCUMENTATION.contains(&row), "docs/reference/configuration.md lacks:\n{row}");
     }
 }
