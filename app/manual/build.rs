@@ -7,7 +7,8 @@ use std::{env, fs};
 
 const SECTIONS: [&str; 5] = ["start", "guides", "concepts", "operate", "reference"];
 /// The files that pages tell a reader to copy, by their paths in the repository.
-const EXAMPLES: [&str; 6] = [
+const EXAMPLES: [&str; 7] = [
+    "clients/examples/market_maker.py",
     "clients/examples/nautilus_futures.py",
     "clients/examples/nautilus_spot.py",
     "clients/examples/obi.html",
