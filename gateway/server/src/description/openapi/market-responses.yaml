@@ -242,7 +242,9 @@
       type: object
       required: [log, problem, sources]
       properties:
-        log: { type: string }
+        log:
+          type: string
+          description: "`live`; `silent` if the feed's process has stopped; `absent` if there never was one"
         problem: { type: [string, "null"] }
         sources: { type: array, items: { $ref: "#/components/schemas/FeedSource" } }
     FeedSource:
@@ -261,7 +263,7 @@
         spread: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
         obi: { type: array, items: { $ref: "#/components/schemas/Imbalance" } }
         messages: { type: integer }
-        messagesPerSecond: { $ref: "#/components/schemas/Decimal" }
+        messagesPerSecond: { $ref: "#/components/schemas/Decimal", description: The average of the last ten seconds }
         gaps: { type: integer }
         resyncs: { type: integer }
         dropped: { type: integer }
@@ -293,7 +295,7 @@
       type: object
       required: [bids, asks, obi]
       properties:
-        band: { type: string }
+        band: { type: string, description: Replaces `levels` in the imbalance of a band }
         levels: { type: integer }
         bids: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
         asks: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
@@ -314,7 +316,9 @@
         bid: { oneOf: [{ $ref: "#/components/schemas/Level" }, { type: "null" }] }
         ask: { oneOf: [{ $ref: "#/components/schemas/Level" }, { type: "null" }] }
         microprice: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
-        ofiTotal: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
+        ofiTotal:
+          description: The order flow imbalance since the feed started. Null for the exchange's own book
+          oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }]
         source: { type: string, description: "Only for the exchange's own book: the source of its prices, such as `generated`" }
     VenueBook:
       type: object
@@ -340,6 +344,7 @@
         state: { type: string }
         reason: { type: string }
         samples:
+          description: One for each second, the oldest first. The values are null while the book was not `synced`
           type: array
           items:
             type: object
@@ -367,7 +372,9 @@
         market: { type: string }
         state: { type: string }
         lastUpdateId: { type: [integer, "null"] }
-        isIncluded: { type: boolean }
+        isIncluded:
+          type: boolean
+          description: False for a book that is not `synced`, and for the exchange's own if it is left out
     ApiRestrictions:
       type: object
       required: [createTime, enableReading, enableSpotAndMarginTrading, enableWithdrawals]
