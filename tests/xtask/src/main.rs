@@ -11,6 +11,7 @@ mod dense;
 mod dependencies;
 mod files;
 mod imports;
+mod manual;
 mod package;
 mod sbe;
 mod scope;
