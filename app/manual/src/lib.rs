@@ -67,6 +67,10 @@ fn find(given: &str) -> Result<&'static Page> {
     let path = given.split('#').next().unwrap_or_default();
     let name =
         path.trim_start_matches(['.', '/']).trim_start_matches("docs/").trim_end_matches(".md");
+    // Earlier releases had this page.
+    if ["network", "operate/network"].contains(&name) {
+        return find("operate/tuning");
+    }
     let in_any_section = format!("/{name}");
     let found: Vec<&Page> = PAGES
         .iter()

@@ -306,6 +306,11 @@ fn the_program_prints_each_file_that_a_page_asks_it_for() {
 }
 
 #[test]
+fn the_name_of_a_removed_page_leads_to_its_content() {
+    assert!(printed_page("operate/network").contains("\n## Network\n"));
+}
+
+#[test]
 fn the_index_links_to_every_page() {
     let index = read("docs/README.md");
     for page in pages().iter().filter_map(|page| page.strip_prefix("docs/")) {

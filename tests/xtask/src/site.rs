@@ -19,12 +19,18 @@ struct Book {
     title: &'static str,
     /// The folder of its pages below `docs`, which is also its folder in the site.
     folder: &'static str,
+    /// mdBook's settings that lead from the addresses of removed pages to their content.
+    redirects: &'static str,
 }
 
 /// mdBook empties a book's folder, so the outer book is first.
 const BOOKS: [Book; 2] = [
-    Book { title: "Open Outcry", folder: "" },
-    Book { title: "Open Outcry internals", folder: INTERNALS },
+    Book {
+        title: "Open Outcry",
+        folder: "",
+        redirects: "[output.html.redirect]\n\"/operate/network.html\" = \"tuning.html#network\"\n",
+    },
+    Book { title: "Open Outcry internals", folder: INTERNALS, redirects: "" },
 ];
 
 /// `repository_url` is where links to source files lead. Without it they lead to this checkout.
@@ -80,7 +86,7 @@ impl Book {
              print.enable = false\nadditional-css = [\"wide.css\"]\n",
             self.title
         );
-        write(source.join("book.toml"), settings)
+        write(source.join("book.toml"), settings + self.redirects)
     }
 
     /// Lists the pages under the headings of the index, in its order. Pages that it lacks come last.
