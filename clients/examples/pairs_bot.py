@@ -11,9 +11,10 @@ from statistics import fmean
 import ccxt
 
 SYMBOLS = ["STK001/USD", "STK002/USD"]
-POSITION_VALUE = 60_000  # of each stock, in USD
+POSITION_VALUE = 6_000  # of each stock, in USD
 CANDLES = 20
 HOUR_SECONDS = 3600
+START_SECOND = 2700  # of each hour: no auction runs then, so both orders fill at once
 
 
 class Ledger:
@@ -64,7 +65,7 @@ def main() -> None:
     client = connect(os.environ["BASE_HTTP"], os.environ["KEY_A"], os.environ["SECRET_A"])
     ledger = Ledger()
     while True:
-        time.sleep(HOUR_SECONDS - time.time() % HOUR_SECONDS + 1)
+        time.sleep(HOUR_SECONDS - (time.time() - START_SECOND) % HOUR_SECONDS)
         try:
             trade(client, ledger)
         except ccxt.ExchangeError as error:

@@ -20,7 +20,7 @@ PAGE = "docs/guides/short-sales.md"
 BOT = runpy.run_path(str(ROOT / "clients/examples/pairs_bot.py"))
 STOCKS = ["STK001", "STK002"]
 HOUR_MS = 3_600_000
-CASH = Decimal(100_000)
+CASH = Decimal(10_000)
 FEE_RATE = Decimal("0.36")
 
 
@@ -47,13 +47,15 @@ def short_stock(ledger):
 
 def borrow_fee(admin, ledger, days):
     stock = short_stock(ledger)
-    price = Decimal(admin.call("GET", f"instruments/{stock}")["tradingDay"]["previous"]["closePrice"])
+    [listed] = [listed for listed in admin.call("GET", "instruments") if listed["symbol"] == stock]
+    price = Decimal(listed["tradingDay"]["previous"]["closePrice"])
     fee = -ledger.positions[f"{stock}/USD"] * price * FEE_RATE * days / 360
     return fee.quantize(Decimal("1e-8"), ROUND_DOWN)
 
 
 def test_a_week_with_a_recall_and_a_shortfall_equals_each_days_report(binary, tmp_path):
     options = ["--stocks", "--short-sales", "--market", "generated", "--lockstep", "--own-clock", "--seed", "1"]
+    options += ["--funds", f"USD={CASH}"]
     options += ["--symbols", ",".join(STOCKS), "--set", "report.enabled=true", "--set", "server.rate_limits=false"]
     data = tmp_path / "data"
     with demo(binary, data, *options) as exchange, only_loopback():
