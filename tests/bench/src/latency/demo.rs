@@ -1,7 +1,7 @@
 //! The demo as the README starts it, and a bot's connections to it.
 //!
 //! Three things differ, because no bot could send so many orders otherwise: rate limits count but reject nothing, the
-//! accounts get more funds, and they may have more open orders.
+//! accounts get more funds, and a file defines the symbol without a limit on open orders.
 
 use std::net::TcpStream;
 use std::path::Path;
@@ -26,7 +26,16 @@ use crate::server::check_logged;
 /// The start's own writes to the disk end in this time.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 const FUNDS: &str = "1000000000";
-const OPEN_ORDERS_MAX: &str = "100000";
+/// The demo's quiet symbol without its limit of 200 open orders, which a short stall of the server would reach.
+const INSTRUMENT: &str = r#"
+[[instrument]]
+symbol = "LTCUSDT"
+base = "LTC"
+quote = "USDT"
+reference_price = "100"
+price_filter = { min_price = "0.01", max_price = "100000", tick_size = "0.01" }
+lot_size = { min_qty = "0.001", max_qty = "900000", step_size = "0.001" }
+"#;
 /// The reserve ask is enough for so many purchases.
 const RESERVE_ORDERS: u64 = 20_000;
 
@@ -56,7 +65,9 @@ impl Demo {
         let data = folders.data.path().join("data");
         let mut command = outcry(program)?;
         command.args(["serve", "--demo", "--listen=127.0.0.1:0", "--set=server.rate_limits=false"]);
-        command.arg("--data").arg(&data);
+        let configuration = folders.data.path().join("bench.toml");
+        std::fs::write(&configuration, INSTRUMENT)?;
+        command.arg("--data").arg(&data).arg("--config").arg(configuration);
         command.arg(format!(
             "--set=data.runtime_directory={}",
             folders.shared_memory.path().display()
@@ -94,8 +105,6 @@ impl Demo {
             }
         }
         let LoadSymbol { symbol, quantity, .. } = &self.market;
-        let filters = json!({ "maxNumOrders": OPEN_ORDERS_MAX });
-        self.admin.admin("PUT", &format!("instruments/{symbol}"), &filters)?.success()?;
         let reserve = json!({
             "symbol": symbol, "side": "SELL", "type": "LIMIT_MAKER",
             "price": reserve_price(&self.market).to_string(),
