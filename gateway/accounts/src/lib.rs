@@ -29,6 +29,7 @@ mod set_back;
 mod shards;
 mod short_sales;
 mod snapshot;
+mod stock_positions;
 mod table;
 #[cfg(test)]
 mod tests;

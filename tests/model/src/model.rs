@@ -27,6 +27,7 @@ mod prevention;
 mod prices;
 mod risk;
 mod short_sales;
+mod short_sales_state;
 mod times_in_force;
 mod trading_days;
 mod triggers;
@@ -38,7 +39,7 @@ use protocol::event::*;
 use protocol::instrument::{AssetName, InstrumentDefinition};
 use protocol::trading_day::TradingDay;
 use protocol::*;
-use short_sales::Occasion;
+use short_sales_state::{Occasion, ShortSales};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The complete state of the model.
@@ -96,7 +97,7 @@ pub struct Model {
     window_s: u32,
     closed: Vec<ClosedClientId>,
     futures: futures_state::Futures,
-    short_sales: short_sales::ShortSales,
+    short_sales: ShortSales,
     events: Vec<Event>,
     /// Set during the dry run that sizes an order by quote quantity (§15): the quantity still wanted at its end.
     probe: Option<u64>,

@@ -6,27 +6,6 @@ use protocol::futures::mul_div;
 use protocol::instrument::{Symbol, filter};
 use protocol::short_sales::*;
 
-#[derive(Clone, Default)]
-pub(super) struct ShortSales {
-    rates: MarginRates,
-    terms: BTreeMap<InstrumentId, LendingTerms>,
-    debts: BTreeMap<(AccountId, AssetId), i128>,
-    /// By account and by the asset of the shares.
-    buy_ins: BTreeMap<(AccountId, AssetId), BuyInSet>,
-    /// The accounts and currencies whose maintenance margin this command has to check.
-    to_check: BTreeSet<(AccountId, AssetId)>,
-    /// Set while a revert places an order again.
-    pub(super) is_restoring: bool,
-}
-
-/// When an order asks for funds.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Occasion {
-    /// It is new, changed or activated.
-    Entry,
-    Trigger,
-}
-
 /// An account's figures in one currency. (§53)
 #[derive(Default)]
 struct Margin {

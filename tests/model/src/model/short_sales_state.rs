@@ -1,0 +1,27 @@
+//! What the model keeps for short sales.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::short_sales::{BuyInSet, LendingTerms, MarginRates};
+use protocol::{AccountId, AssetId, InstrumentId};
+
+#[derive(Clone, Default)]
+pub(super) struct ShortSales {
+    pub(super) rates: MarginRates,
+    pub(super) terms: BTreeMap<InstrumentId, LendingTerms>,
+    pub(super) debts: BTreeMap<(AccountId, AssetId), i128>,
+    /// By account and by the asset of the shares.
+    pub(super) buy_ins: BTreeMap<(AccountId, AssetId), BuyInSet>,
+    /// The accounts and currencies whose maintenance margin this command has to check.
+    pub(super) to_check: BTreeSet<(AccountId, AssetId)>,
+    /// Set while a revert places an order again.
+    pub(super) is_restoring: bool,
+}
+
+/// When an order asks for funds.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Occasion {
+    /// It is new, changed or activated.
+    Entry,
+    Trigger,
+}
