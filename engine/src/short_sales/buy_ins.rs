@@ -11,7 +11,9 @@ use crate::order_manager::orders::Owner;
 use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::*;
+use protocol::mirror::UpdateMirror;
 use protocol::short_sales::{BUY_IN_PREFIX, BuyInCause, BuyInEnded, BuyInSet, RecallShares};
+use protocol::synthetic::PlayTrades;
 use protocol::trading_day::{LiftHalt, SetPhase};
 use protocol::*;
 
@@ -25,10 +27,12 @@ impl Engine {
         }
         self.check_maintenance_margins(out);
         self.repay_loans(out);
-        // Not after each update of a source, or a thin book would get an order for every one.
+        // A recorded market may have no tick for hours, so a buy-in must not miss the prices of its source.
         let tries_buy_ins = matches!(
             kind,
             Tick::KIND
+                | PlayTrades::KIND
+                | UpdateMirror::KIND
                 | RecallShares::KIND
                 | SetPhase::KIND
                 | LiftHalt::KIND

@@ -144,3 +144,17 @@ def test_a_marked_sale_of_deposited_shares_is_closed_on_a_later_day(binary, tmp_
     assert [Decimal(each["symbols"][0]["position"]) for each in figures] == [-100, -100, 0, 0]
     assert [(each["trades"], each["wins"]) for each in figures] == [(0, 0), (0, 0), (1, 1), (1, 1)]
     assert "borrowFees" not in result
+
+
+@pytest.mark.parametrize("opening", [90, 92])
+def test_a_buy_in_gets_the_open_even_above_the_limit_of_its_auction_order(binary, tmp_path, opening):
+    candles = [(50, 50), (50, 70), (opening, 60), *[(60, 60)] * 3]
+    rows = [f"{day},{first},{max(first, last)},{min(first, last)},{last},9000000" for day, (first, last) in zip(DAYS, candles, strict=False)]
+    path = tmp_path / "ACME.csv"
+    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *rows]))
+    with backtest(binary, path, *SHORT) as test:
+        test.run(time_ms(0, 17))
+        test.order("ACMEUSD", -300)
+        result = test.finish()
+    [buy_in] = [fill for fill in result["fillList"] if fill.get("buyIn")]
+    assert abs(Decimal(buy_in["price"]) - opening) < Decimal("0.1")
