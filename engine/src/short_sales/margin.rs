@@ -36,9 +36,10 @@ impl Engine {
         mut position: StockPosition,
         market: &Market,
     ) -> CheckResult {
-        // The open orders may protect the same position, as a stop does.
-        let largest = position.open_orders(order.side).quantity.max(order.quantity.into());
-        if largest <= position.closable(order.side) {
+        // The open orders may protect the same position, as a stop does. An order that trades at once cannot add to them.
+        let open = position.open_orders(order.side).quantity;
+        let others = if order.is_immediate { Amount::ZERO } else { open };
+        if others.max(order.quantity.into()) <= position.closable(order.side) {
             return Ok(());
         }
         position.add_order(order.side, order.price, order.quantity);

@@ -174,19 +174,19 @@ impl Model {
             require(self.venue_can_lend(asset, loan), NotBorrowable)?;
             require(!self.short_sales.buy_ins.contains_key(&(account, asset)), NotBorrowable)?;
         }
+        let trades_now = match occasion {
+            Occasion::Entry => {
+                kind == OrderKind::Market && order.location != OrderLocation::Collected
+            }
+            Occasion::Trigger => !kind.is_limit(),
+        };
         if side == Side::Buy {
-            let trades_now = match occasion {
-                Occasion::Entry => {
-                    kind == OrderKind::Market && order.location != OrderLocation::Collected
-                }
-                Occasion::Trigger => !kind.is_limit(),
-            };
             let covered = if trades_now { quantity } else { quantity + open };
             let is_cover = covered <= closable.max(0) && self.venue_can_lend(asset, loan);
             let own_cash = (free - self.debt(account, asset)).max(0);
             require(is_cover || needed <= own_cash, InsufficientBalance)?;
         }
-        let reduces = quantity <= closable && open <= closable;
+        let reduces = quantity <= closable && (trades_now || open <= closable);
         if is_checked && !reduces {
             let margin = self.margin(account, self.instrument(instrument).quote, Some(order));
             let required = part_of(margin.exposure, self.short_sales.rates.initial);
