@@ -135,11 +135,16 @@ fn open_files(
     for listing in recording.listings() {
         mirroring::check_size_unit(listing, None)?;
     }
+    let has_short_sales = args.account.short_sales || config.venue.has_short_seller();
+    let plays_stocks = are_stocks || markets.hours.is_some();
+    if args.account.short_sales && plays_stocks {
+        // A commission in shares would leave a debt after a purchase that closes a short position.
+        config.venue.charges_in_quote.get_or_insert(true);
+    }
     let define = |listings: &[Listing], config: &Config| {
         let mut defined = instruments::define(listings, &[], markets.futures)?;
-        if args.account.short_sales || config.venue.has_short_seller() {
-            let are_stocks = are_stocks || markets.hours.is_some();
-            instruments::mark_stocks(&mut defined, are_stocks, &config.venue);
+        if has_short_sales {
+            instruments::mark_stocks(&mut defined, plays_stocks, &config.venue);
         }
         anyhow::Ok(defined)
     };
@@ -151,7 +156,7 @@ fn open_files(
         };
         let defined = define(recording.listings(), config)?;
         schedules = recorded_stocks::fit_to_sessions(&mut recording, &defined, config, usual)?;
-    } else if are_stocks || markets.hours.is_some() {
+    } else if plays_stocks {
         let caveat = "The recording is shifted in time, so its stocks have no trading hours and no auctions.";
         recording.add_caveat(caveat.to_owned());
     }

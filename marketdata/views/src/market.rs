@@ -536,9 +536,14 @@ impl Instrument {
         }
     }
 
-    /// Whether its symbol is that of one asset, and not of a pair.
+    /// Whether its shares can be lent.
     pub fn is_stock(&self) -> bool {
         self.definition.is_stock()
+    }
+
+    /// Whether advice should treat it as a stock. Without short sales, a recorded one is a pair with trading days.
+    pub fn trades_like_stock(&self) -> bool {
+        self.is_stock() || self.day.is_some()
     }
 
     pub fn has_generated_prices(&self) -> bool {

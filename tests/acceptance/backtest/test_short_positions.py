@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from support.lockstep import Backtest, backtest
+from support.lockstep import Backtest, Rejected, backtest
 
 DAYS = [day for day in (date(2024, 3, 11) + timedelta(days=number) for number in range(12)) if day.weekday() < 5]
 SHORT = ["--stocks", "--short-sales", "--funds", "USD=10000"]
@@ -80,7 +80,7 @@ def test_each_days_report_has_the_bots_balances_through_fees_a_recall_and_a_marg
     for name in ["profit", "fees", "borrowFees", "trades", "buyIns"]:
         assert sum(Decimal(day[name]) for day in days) == Decimal(result[name]), name
     assert "after a recall" in report(binary, data, "day", str(DAYS[3]))
-    assert "43.2 USD for 300 ACME, 3 days" in report(binary, data, "day", str(DAYS[4]))
+    assert "43.2 USD for 300 ACMEUSD, 3 days" in report(binary, data, "day", str(DAYS[4]))
 
     assert (result["trades"], result["wins"], Decimal(result["transfers"])) == (3, 1, 0)
     assert abs(sum(Decimal(trade["profit"]) for trade in result["tradeList"]) - Decimal(result["profit"])) < 1e-6
@@ -149,7 +149,8 @@ def test_a_marked_sale_of_deposited_shares_is_closed_on_a_later_day(binary, tmp_
 @pytest.mark.parametrize("opening", [90, 92])
 def test_a_buy_in_gets_the_open_even_above_the_limit_of_its_auction_order(binary, tmp_path, opening):
     candles = [(50, 50), (50, 70), (opening, 60), *[(60, 60)] * 3]
-    rows = [f"{day},{first},{max(first, last)},{min(first, last)},{last},9000000" for day, (first, last) in zip(DAYS, candles, strict=False)]
+    days = zip(DAYS, candles, strict=False)
+    rows = [f"{day},{first},{max(first, last)},{min(first, last)},{last},9000000" for day, (first, last) in days]
     path = tmp_path / "ACME.csv"
     path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *rows]))
     with backtest(binary, path, *SHORT) as test:
@@ -170,3 +171,21 @@ def test_a_market_order_closes_a_losing_position_beside_a_stop_and_a_limit_order
         test.order("ACMEUSD", 350)
         assert "ACME" not in net_balances(test)
         test.finish()
+
+
+def test_a_stock_of_another_market_is_covered_exactly(binary, tmp_path):
+    flags = ["--hours", "America/New_York,09:30-16:00", "--short-sales", "--funds", "USD=10000"]
+    with backtest(binary, write(tmp_path, [50] * 10), *flags) as test:
+        test.run(time_ms(1, 17))
+        test.order("ACMEUSD", -100)
+        test.order("ACMEUSD", 100)
+        assert "ACME" not in net_balances(test)
+        test.finish()
+
+
+def test_the_advice_for_a_recorded_stock_names_the_flag(binary, tmp_path):
+    with backtest(binary, write(tmp_path, [50] * 10), "--stocks") as test:
+        test.run(time_ms(1, 17))
+        with pytest.raises(Rejected):
+            test.order("ACMEUSD", -100)
+        assert "start with --short-sales" in " ".join(test.finish()["warnings"])

@@ -2,6 +2,7 @@
 
 use gateway_core::state::OrderState;
 use gateway_core::state::rejections::RequestSummary;
+use marketdata::Instrument;
 use protocol::command::account_permission;
 use protocol::{AccountId, Event, InstrumentDefinition, OrderKind, RejectReason, Side};
 
@@ -18,7 +19,8 @@ pub(crate) fn funds_advice(
         Event::CommandRefused(rejected) => Some(rejected.reason),
         _ => None,
     })?;
-    let definition = &state.market.instrument(request.instrument())?.definition;
+    let instrument = state.market.instrument(request.instrument())?;
+    let definition = &instrument.definition;
     let InstrumentDefinition { base, quote, .. } = definition;
     let (side, kind) = request.first_order()?;
     let may_sell_short = state.accounts.account(account)?.may(account_permission::SHORT_SALES);
@@ -32,7 +34,7 @@ pub(crate) fn funds_advice(
             "too little of {base} is left to borrow, it has no price yet, or the account's buy-in is pending: sell less, or \
              later. `outcry explain` gives the figures"
         ),
-        RejectReason::InsufficientBalance if side == Side::Sell => for_sale(definition),
+        RejectReason::InsufficientBalance if side == Side::Sell => for_sale(instrument),
         RejectReason::InsufficientBalance => for_purchase(definition, kind, may_sell_short),
         _ => return None,
     })
@@ -41,13 +43,13 @@ pub(crate) fn funds_advice(
 const CASH_EXAMPLE: u32 = 100_000;
 const BASE_EXAMPLE: u32 = 1_000;
 
-fn for_sale(definition: &InstrumentDefinition) -> String {
-    let base = definition.base.as_str();
+fn for_sale(instrument: &Instrument) -> String {
+    let base = instrument.definition.base.as_str();
     let deposit = deposit(base, BASE_EXAMPLE);
-    if definition.is_stock() {
+    if instrument.trades_like_stock() {
         return format!(
             "the account lacks shares of {base}. To sell short, start with --short-sales, or give the account \
-             `short_sales = true`. Otherwise {deposit}"
+             `short_sales = true` in the configuration. Otherwise {deposit}"
         );
     }
     format!(

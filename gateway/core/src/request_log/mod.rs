@@ -127,7 +127,7 @@ impl RequestLog {
             );
         let instrument = symbol.and_then(|(_, symbol)| state.market.by_symbol(symbol));
         let is_for_stock = match instrument {
-            Some(instrument) => instrument.is_stock(),
+            Some(instrument) => instrument.trades_like_stock(),
             None => self.flags.example_stock.is_some(),
         };
         let differences = received.method.map(|method| {
