@@ -262,7 +262,9 @@ impl RestRequest<'_> {
             unparsed: None,
         };
         let core = gateway.orders(self.thread);
-        let logged = log.begin(&core.state, &received, params.pairs());
+        let state = &core.state;
+        let logged =
+            log.begin(&state.accounts, &state.market, state.now(), &received, params.pairs());
         drop(core);
         if let Some(logged) = logged {
             logged.finish(result);

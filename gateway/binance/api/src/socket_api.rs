@@ -356,7 +356,8 @@ impl Session<'_> {
             session: self.logged_on.map(|(caller, _)| caller.key),
             unparsed,
         };
-        self.logged.set(log.begin(&core.state, &received, params));
+        let state = &core.state;
+        self.logged.set(log.begin(&state.accounts, &state.market, state.now(), &received, params));
     }
 
     /// Returns the session's credentials, for a request that has none of its own.

@@ -15,7 +15,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use accounts::Key;
+use accounts::{Accounts, Key};
+use marketdata::Market;
 use methods::{Kind, Method};
 use parking_lot::Mutex;
 use protocol::command::key_permission;
@@ -25,7 +26,7 @@ use crate::error::ApiError;
 use crate::json::Json;
 use crate::options::Options;
 use crate::secret_filter::HIDDEN;
-use crate::state::{OrderState, Views};
+use crate::state::Views;
 use advice::Rejected;
 pub use advice::{NOTIONAL_ADVICE, Silence};
 use entry::{Entry, NAME_LENGTH_MAX, RESPONSE_LENGTH_MAX, RawParams, RawText, is_secret, shown};
@@ -107,11 +108,12 @@ impl RequestLog {
     /// Returns `None` for a request that is left out.
     pub fn begin<'p>(
         self: &Arc<Self>,
-        state: &OrderState,
+        accounts: &Accounts,
+        market: &Market,
+        now: Stamp,
         received: &Received<'_>,
         params: impl Iterator<Item = (&'p str, &'p str)>,
     ) -> Option<Box<LoggedRequest>> {
-        let accounts = &state.accounts;
         let named = received.key.map_or(received.session, |key| ApiKey::new(key).ok());
         let key = named.and_then(|key| accounts.keys.get(&key));
         if key.is_some_and(RequestLog::omits) {
@@ -125,7 +127,7 @@ impl RequestLog {
                 received.method,
                 Some(Method::Klines | Method::UiKlines | Method::ContinuousKlines)
             );
-        let instrument = symbol.and_then(|(_, symbol)| state.market.by_symbol(symbol));
+        let instrument = symbol.and_then(|(_, symbol)| market.by_symbol(symbol));
         let is_for_stock = match instrument {
             Some(instrument) => instrument.trades_like_stock(),
             None => self.flags.example_stock.is_some(),
@@ -150,7 +152,7 @@ impl RequestLog {
             symbol: symbol.map(|(_, symbol)| RawText::new(symbol)),
             candles: is_for_candles.then(|| Wanted::of(&params)).flatten(),
             differences: differences.unwrap_or_default(),
-            received: state.now(),
+            received: now,
         }))
     }
 
