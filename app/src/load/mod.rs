@@ -37,7 +37,7 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
         "only Binance FIX has SBE, and it needs Ed25519 keys: remove --key-type"
     );
     ensure!(args.rate.len() <= RATES_MAX, "--rate takes at most {RATES_MAX} rates");
-    check_separator(&args.rate)?;
+    warn_of_separator(&args.rate);
     if let Some(file) = &args.report {
         let is_html =
             |ending: &OsStr| ["html", "htm"].iter().any(|html| ending.eq_ignore_ascii_case(html));
@@ -117,14 +117,12 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
 }
 
 /// A comma separates rates, but `1,500` more likely means one.
-fn check_separator(rates: &[u64]) -> Result<()> {
-    let [thousands @ 1..100, rest @ 100..1_000] = *rates else { return Ok(()) };
-    let advice = format!(
-        "--rate {thousands},{rest} means the two rates {thousands} and {rest}: for one, write --rate {thousands}{rest}"
-    );
-    ensure!(thousands >= 10, "{advice}, and for both, --rate {rest},{thousands}");
-    warn!("{advice}");
-    Ok(())
+fn warn_of_separator(rates: &[u64]) {
+    if let [thousands @ 1..100, rest @ 100..1_000] = *rates {
+        warn!(
+            "--rate {thousands},{rest} means the two rates {thousands} and {rest}: for one, write --rate {thousands}{rest}"
+        );
+    }
 }
 
 fn run_one(

@@ -59,7 +59,7 @@ fn a_mistake_gets_its_next_step() {
         ("", "--via fix", "there is no FIX_OE"),
         ("FIX_OE=127.0.0.1", "--via fix", "FIX_OE must be HOST:PORT"),
         ("", "--key-type hmac", "add --via fix"),
-        ("", "--rate 1,500", "write --rate 1500, and for both, --rate 500,1"),
+        ("", "--rate 1,500", "for one, write --rate 1500"),
         ("", "--rate 20,000", "try `outcry load --env env --rate 20000`"),
         ("", "--rate 1,000,5,000", "--rate 1000,5000`"),
         ("", "--report x.pdf", "write --report x.html"),
