@@ -41,11 +41,12 @@ pub fn load(args: &arguments::Load, signals: &Signals, out: &mut dyn Write) -> R
     if let Some(file) = &args.report {
         let is_html =
             |ending: &OsStr| ["html", "htm"].iter().any(|html| ending.eq_ignore_ascii_case(html));
-        ensure!(
-            file.extension().is_none_or(is_html),
-            "the report is an HTML page, which a browser can print: write --report {}",
-            file.with_extension("html").display()
-        );
+        if !file.extension().is_none_or(is_html) {
+            warn!(
+                "the report is an HTML page, which a browser can print: write --report {}",
+                file.with_extension("html").display()
+            );
+        }
         // Now, so that no measurement is lost to a wrong path.
         let opened = std::fs::File::options().create(true).append(true).open(file);
         opened
