@@ -92,7 +92,8 @@ def test_a_week_with_a_recall_and_a_shortfall_equals_each_days_report(binary, tm
             expected[day] = (fee, balances | {"USD": CASH + ledger.cash - fees})
 
         def report(day):
-            return json.loads(run(binary, "report", "day", day.isoformat(), "--account=demo-a", "--json", "--data", data))
+            flags = ["--account=demo-a", "--json", "--data", data]
+            return json.loads(run(binary, "report", "day", day.isoformat(), *flags))
 
         until(lambda: report(days[-1])["performance"].get("borrowFees", "0").strip("0."), "the last day's report")
         for day, (fee, balances) in expected.items():
