@@ -69,6 +69,13 @@ pub fn fit_to_sessions(
         let schedule = configured[index].map_or(added[index], |instrument| instrument.calendar)?;
         (is_played[index] && schedule.calendar.has_sessions()).then(|| Arc::new(schedule.calendar))
     }));
+    let mut always_open = configured.iter().flatten().filter(|own| own.calendar.is_none());
+    if let Some(first) = always_open.next().filter(|_| usual.is_some()) {
+        recording.add_caveat(format!(
+            "{} trades at all hours, because the configuration defines it without a calendar: give it one, or remove it there.",
+            first.definition.symbol
+        ));
+    }
     if calendars.iter().all(Option::is_none) {
         return Ok(added);
     }

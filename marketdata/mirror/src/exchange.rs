@@ -67,6 +67,11 @@ impl Mirror {
         self.sessions().filter(|_| self.points.is_some())
     }
 
+    /// Its borrow fees and margin calls are due at midnight UTC.
+    pub(crate) fn is_stock_without_sessions(&self) -> bool {
+        self.sessions().is_none() && self.definition.as_ref().is_some_and(|own| own.is_stock())
+    }
+
     /// Whether a stock needs no data from this time on, because its session has ended.
     pub(crate) fn is_closed_after(&self, time: Stamp) -> bool {
         self.stock_calendar()
@@ -163,6 +168,7 @@ impl ExchangeState {
                 self.mirrors[listing].instrument = it.instrument;
                 self.mirrors[listing].definition = Some(Box::new(it.definition));
                 self.listings.insert(it.instrument, listing);
+                self.next_phase = Stamp(0);
             }
             Event::InstrumentStatusSet(it) => {
                 let Some(listing) = listing(it.instrument) else { return };

@@ -16,7 +16,7 @@ use protocol::mirror::{
 };
 use protocol::rules::{LEADER_SLOT, RULES_LEADER_SLOT, RULES_SOURCE_POSITION};
 use protocol::synthetic::{BookShape, PlayTrades, SkipTradeIds};
-use protocol::{Command, Envelope, Event, Origin, Price, Record, Sequence, Stamp};
+use protocol::{Command, DAY_NS, Envelope, Event, Origin, Price, Record, Sequence, Stamp};
 use tracing::warn;
 
 use crate::contract::{Fallback, SourceContract};
@@ -317,14 +317,16 @@ impl Mirrors {
         self.earliest(|contract, mirror| contract.next_due(fallback(mirror)))
     }
 
-    /// The first change after `now` in the calendar of any mirror.
+    /// The first change after `now` in the calendar of any mirror, or the end of a stock's UTC day if it has no sessions.
     pub(crate) fn next_phase(&mut self, now: Stamp) -> Stamp {
         if self.exchange.next_phase <= now {
             let calendars =
                 self.exchange.mirrors.iter().filter_map(|mirror| mirror.calendar.as_ref());
             let changes = calendars.filter_map(|calendar| calendar.next_change(now, |_| true));
+            let has_utc_days = self.exchange.mirrors.iter().any(Mirror::is_stock_without_sessions);
+            let midnight = has_utc_days.then(|| Stamp((now.0 / DAY_NS + 1) * DAY_NS));
             self.exchange.next_phase =
-                changes.map(|change| change.at).min().unwrap_or(Stamp::NEVER);
+                changes.map(|change| change.at).chain(midnight).min().unwrap_or(Stamp::NEVER);
         }
         self.exchange.next_phase
     }
