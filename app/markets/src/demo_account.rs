@@ -9,6 +9,7 @@ use config::{Config, Deposit, Fees, Source, Venue};
 use node::venue::{Rates, VenueState};
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;
+use protocol::short_sales::LendingTerms;
 use protocol::{Amount, FeeScope, SCALE};
 use tracing::warn;
 
@@ -46,6 +47,13 @@ pub fn set_commission(
             .for_each(|account| account.bnb_burn = Some(true));
     }
     Ok(())
+}
+
+/// Gives this yearly fee to the stocks that have no terms of their own.
+pub fn set_borrow_fee(venue: &mut Venue, fee_rate: u32) {
+    for stock in venue.instruments.iter_mut().filter(|instrument| instrument.is_stock()) {
+        stock.lending.get_or_insert(LendingTerms { fee_rate, ..LendingTerms::default() });
+    }
 }
 
 pub fn allow_short_sales(venue: &mut Venue) {

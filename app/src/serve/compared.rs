@@ -113,6 +113,7 @@ pub(super) fn flags(args: &Serve, markets: &Markets) -> Vec<(&'static str, Optio
     values.extend(args.scenario.clone().map(|name| ("scenario", name)));
     values.extend(args.latency.map(|latency| ("latency", format!("{}ms", latency.as_millis()))));
     values.extend(account.fee.map(|rates| ("fee", rates.fractions().join(","))));
+    values.extend(account.borrow_fee_text().map(|rate| ("borrow-fee", rate)));
     for (asset, amount) in &account.funds {
         values.push(("funds", format!("{asset}={}", decimal(amount))));
     }

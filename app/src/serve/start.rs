@@ -165,8 +165,15 @@ impl<'a> Startup<'a> {
         })
     }
 
-    /// Errors: `--short-sales` would have no effect. Call it when the recorded symbols are known.
-    pub(super) fn check_short_sales(&self) -> Result<()> {
+    /// Applies `--borrow-fee`. Call it when the recorded symbols are known.
+    ///
+    /// Errors: `--short-sales` would have no effect.
+    pub(super) fn prepare_short_sales(&mut self) -> Result<()> {
+        if let Some(fee_rate) = self.args.account.borrow_fee {
+            for config in self.demo.iter_mut().chain([&mut self.config]) {
+                demo_account::set_borrow_fee(&mut config.venue, fee_rate);
+            }
+        }
         let mut venues = self.demo.iter().chain([&self.config]).map(|config| &config.venue);
         let has_stock = venues.any(|venue| venue.stocks().next().is_some());
         let has_short_seller = self.config.venue.has_short_seller();

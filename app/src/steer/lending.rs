@@ -6,8 +6,8 @@ use anyhow::{Context, Result};
 use clap::Args;
 use cli_support::escaped::Escaped;
 use cli_support::text::decimal;
-use gateway_core::state::lending::{BORROW_FEE_MAX, UNLIMITED};
-use protocol::{Amount, Quantity, SCALE};
+use gateway_core::state::lending::UNLIMITED;
+use protocol::{Amount, Quantity};
 use sdk::encoded;
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ pub struct Lending {
     /// The stock
     symbol: String,
     /// New yearly fee, as a part of the short value, as in 5%
-    #[arg(long, value_name = "RATE", value_parser = fee_of)]
+    #[arg(long, value_name = "RATE", value_parser = bot_runner::account::borrow_fee)]
     fee: Option<u32>,
     /// New number of shares that all accounts together can borrow, or `unlimited`; existing loans stay
     #[arg(long, value_name = "QUANTITY", value_parser = borrowable_of)]
@@ -101,13 +101,6 @@ fn write_lending(lending: &Value, out: &mut dyn Write) -> Result<()> {
 fn amount(value: &Value) -> Result<Amount> {
     let parsed = value.as_str().and_then(|text| Amount::parse(text).ok());
     parsed.with_context(|| format!("the exchange has sent {value} in place of a number"))
-}
-
-fn fee_of(text: &str) -> Result<u32, &'static str> {
-    // A plain 5 is more likely meant as 5 % than as 500 %.
-    let highest = if text.trim_end().ends_with('%') { BORROW_FEE_MAX } else { SCALE as u32 };
-    let rate = cli_support::rate::unsigned(text).filter(|rate| *rate <= highest);
-    rate.ok_or("expected a yearly rate up to 1000%, as in 5% or 0.05")
 }
 
 fn borrowable_of(text: &str) -> Result<String, &'static str> {

@@ -31,6 +31,10 @@ pub struct AccountFlags {
     /// Let the accounts sell stocks short, within their margin; they start with cash alone
     #[arg(long, help_heading = "Account")]
     pub short_sales: bool,
+    /// With --short-sales: the yearly fee for borrowed shares, as in 3%, unless the configuration has terms for the stock
+    #[arg(long, value_name = "RATE", value_parser = borrow_fee, requires = "short_sales")]
+    #[arg(help_heading = "Account")]
+    pub borrow_fee: Option<u32>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -96,7 +100,13 @@ impl AccountFlags {
         if self.short_sales {
             flags.push("--short-sales".to_owned());
         }
+        flags.extend(self.borrow_fee_text().map(|rate| format!("--borrow-fee={rate}")));
         flags
+    }
+
+    /// As a percentage, because a fraction above 1 is rejected.
+    pub fn borrow_fee_text(&self) -> Option<String> {
+        self.borrow_fee.map(|rate| format!("{}%", decimal(Price(100 * u64::from(rate)))))
     }
 }
 
@@ -119,6 +129,14 @@ fn fee(text: &str) -> Result<FeeRates, &'static str> {
         return Err(EXPECTED);
     }
     Ok(FeeRates { maker: rate(maker).ok_or(EXPECTED)?, taker: rate(taker).ok_or(EXPECTED)? })
+}
+
+/// Parses a yearly fee for borrowed shares.
+pub fn borrow_fee(text: &str) -> Result<u32, &'static str> {
+    // A plain 5 is more likely meant as 5 % than as 500 %.
+    let highest = if text.trim_end().ends_with('%') { 10 * SCALE } else { SCALE };
+    let rate = cli_support::rate::unsigned(text).filter(|rate| u64::from(*rate) <= highest);
+    rate.ok_or("expected a yearly rate up to 1000%, as in 5% or 0.05")
 }
 
 fn rate(text: &str) -> Option<u32> {

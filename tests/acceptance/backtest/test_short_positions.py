@@ -189,3 +189,25 @@ def test_the_advice_for_a_recorded_stock_names_the_flag(binary, tmp_path):
         with pytest.raises(Rejected):
             test.order("ACMEUSD", -100)
         assert "start with --short-sales" in " ".join(test.finish()["warnings"])
+
+
+def test_the_flag_gives_a_recorded_stock_a_borrow_fee(binary, tmp_path):
+    with backtest(binary, write(tmp_path, [50] * 10), *SHORT, "--borrow-fee", "360%") as test:
+        test.run(time_ms(0, 17))
+        test.order("ACMEUSD", -100)
+        test.run(time_ms(2, 17))
+        test.order("ACMEUSD", 100)
+        assert Decimal(test.finish()["borrowFees"]) == 100
+
+
+def test_a_stock_without_a_calendar_pays_at_midnight_and_gets_a_warning(binary, tmp_path):
+    config = tmp_path / "stock.toml"
+    config.write_text('[[instrument]]\nsymbols = ["ACME"]\nquote = "USD"\nborrow_fee = "360%"\n')
+    with backtest(binary, write(tmp_path, [50] * 2 + [55] * 8), *SHORT, "--config", config) as test:
+        test.run(time_ms(1, 17))
+        test.order("ACME", -100)
+        test.run(time_ms(2, 17))
+        test.order("ACME", 100)
+        result = test.finish()
+    assert Decimal(result["borrowFees"]) == 50
+    assert "ACME trades at all hours" in " ".join(result["warnings"])

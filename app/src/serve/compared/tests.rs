@@ -41,7 +41,7 @@ const FLAGS_OF_RECORDINGS: &str = "market funding-rate timezone interval date-or
 /// Together these have every compared flag, in the form that `flags` returns.
 const COMMAND_LINES: [&str; 2] = [
     "--demo --stocks --no-bots --fee-in-bnb --hedge-mode --short-sales --intraday --seed 8 --scenario slow --latency 30ms --fee 0.0002,0.0005 \
-     --funds USDT=10.5 --funds BTC=1",
+     --borrow-fee 2.5% --funds USDT=10.5 --funds BTC=1",
     "--demo --futures --mirror-bots --volatility 2 --trend -0.005 --feed generated --mirror binance-usdm:BTCUSDT \
      --symbols SOLUSDT",
 ];

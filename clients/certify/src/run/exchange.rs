@@ -85,6 +85,7 @@ impl Exchange {
         command.args(options.prices.flags());
         command.args(options.stocks.then_some("--stocks"));
         command.args(options.account.short_sales.then_some("--short-sales"));
+        command.args(options.account.borrow_fee_text().map(|rate| format!("--borrow-fee={rate}")));
         if !options.market.is_empty() {
             command.args(["--now", "--loop", "--own-clock", "--market"]).args(&options.market);
             command.args(options.adjust.then_some("--adjust"));
