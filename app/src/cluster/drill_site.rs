@@ -142,6 +142,9 @@ fn venue_of(layout: &Layout<'_>) -> Result<(Venue, Vec<Instrument>)> {
     let stocks = stocks.around_the_clock(now_ns() / SECOND_NS - 60);
     let market = DemoMarket { stocks: Some(stocks), moves: true, ..DemoMarket::default() };
     let mut venue = Venue::demo(&market)?;
+    if layout.has_short_sales {
+        venue.allow_short_sales()?;
+    }
     if layout.has_market {
         venue.add_market(&market, true)?;
     }

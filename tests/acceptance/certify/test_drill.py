@@ -27,3 +27,10 @@ def test_the_drill_judges_a_bot(run, tmp_path, bot, options, status, verdict):
         report = json.loads((tmp_path / "a.json").read_text())
         assert (report["exitStatus"], report["isPassed"]) == (status, status == 0)
         assert report["scenarios"][0]["timeline"]
+
+
+@pytest.mark.xdist_group("one cluster at a time")
+def test_a_short_seller_passes(run):
+    flags = ["--every=3", "--runs=1", "--stocks", "--short-sales"]
+    result = run("outcry", "drill", "bot", *flags, "--", "python3", BOT.with_name("short_bot.py"))
+    assert result.returncode == 0 and "passed: " in result.stdout

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use bot_runner::process::{BotProcess, Destination, Environment};
 use certify::Status;
 use certify::text::now;
@@ -44,6 +44,8 @@ pub fn bot(
     out: &mut dyn Write,
 ) -> Result<Status> {
     args.isolation.check(&args.command)?;
+    let has_stocks = args.stocks || args.config.is_some();
+    ensure!(has_stocks || !args.short_sales, "--short-sales is about stocks: add --stocks");
     args.report.iter().try_for_each(ReportFile::check)?;
     let FaultPlan { faults, faketime, left_out } =
         choose(&args.fault, NODES, FakeClock::library())?;
@@ -86,6 +88,7 @@ fn run(
     let layout = Layout {
         stocks: args.stocks,
         config: args.config.as_deref(),
+        has_short_sales: args.short_sales,
         has_market: true,
         mirrors,
         ..scratch.layout(NODES, faketime)
@@ -105,6 +108,7 @@ fn run(
     )?;
     let mut run = Run { process, recorder, signals, history: History::default() };
     run.history.patience = args.patience * 1_000;
+    run.history.facts.has_short_sales = args.short_sales;
     run.history.facts.assets.extend(own.bot_symbols().iter().cloned());
     let (every, patience) = (Duration::from_secs(args.every), Duration::from_secs(args.patience));
     eprintln!("drill: waiting for the bot's first request");

@@ -135,6 +135,8 @@ pub struct Layout<'a> {
     pub stocks: bool,
     /// A configuration file whose instruments replace those of the demo.
     pub config: Option<&'a Path>,
+    /// Whether the accounts of a user's bot may sell stocks short.
+    pub has_short_sales: bool,
     /// Whether stocks or configured instruments get generated prices and books.
     pub has_market: bool,
     /// The number of symbols that the traders use.

@@ -18,6 +18,9 @@ pub struct DrillBot {
     /// Trade the instruments of this configuration file, with generated prices and around the clock
     #[arg(long, value_name = "FILE", conflicts_with = "stocks", value_parser = path_parser())]
     pub config: Option<PathBuf>,
+    /// Let the bot's accounts sell stocks short; they start with cash alone
+    #[arg(long)]
+    pub short_sales: bool,
     /// Which addresses the bot gets in BASE_HTTP and BASE_WS
     #[arg(long, value_enum, default_value = "one")]
     pub connect: Connect,

@@ -38,6 +38,7 @@ impl Scratch {
             count,
             stocks: false,
             config: None,
+            has_short_sales: false,
             has_market: false,
             symbols: 1,
             faketime,
