@@ -9,7 +9,6 @@ use config::{Config, Deposit, Fees, Source, Venue};
 use node::venue::{Rates, VenueState};
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;
-use protocol::short_sales::LendingTerms;
 use protocol::{Amount, FeeScope, SCALE};
 use tracing::warn;
 
@@ -49,10 +48,13 @@ pub fn set_commission(
     Ok(())
 }
 
-/// Gives this yearly fee to the stocks that have no terms of their own.
+/// Gives this yearly fee to the stocks that have none of their own.
 pub fn set_borrow_fee(venue: &mut Venue, fee_rate: u32) {
     for stock in venue.instruments.iter_mut().filter(|instrument| instrument.is_stock()) {
-        stock.lending.get_or_insert(LendingTerms { fee_rate, ..LendingTerms::default() });
+        let terms = stock.lending.get_or_insert_default();
+        if terms.fee_rate == 0 {
+            terms.fee_rate = fee_rate;
+        }
     }
 }
 

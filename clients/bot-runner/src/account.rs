@@ -31,7 +31,7 @@ pub struct AccountFlags {
     /// Let the accounts sell stocks short, within their margin; they start with cash alone
     #[arg(long, help_heading = "Account")]
     pub short_sales: bool,
-    /// With --short-sales: the yearly fee for borrowed shares, as in 3%, unless the configuration has terms for the stock
+    /// With --short-sales: the yearly fee for borrowed shares, as in 3%, unless the configuration gives the stock one
     #[arg(long, value_name = "RATE", value_parser = borrow_fee, requires = "short_sales")]
     #[arg(help_heading = "Account")]
     pub borrow_fee: Option<u32>,

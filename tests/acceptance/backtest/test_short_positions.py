@@ -200,10 +200,12 @@ def test_the_flag_gives_a_recorded_stock_a_borrow_fee(binary, tmp_path):
         assert Decimal(test.finish()["borrowFees"]) == 100
 
 
-def test_a_stock_without_a_calendar_pays_at_midnight_and_gets_a_warning(binary, tmp_path):
+@pytest.mark.parametrize("terms, fee", [('borrow_fee = "360%"', "1%"), ("borrowable = 5000", "360%")])
+def test_a_stock_without_a_calendar_pays_at_midnight_and_gets_a_warning(binary, tmp_path, terms, fee):
     config = tmp_path / "stock.toml"
-    config.write_text('[[instrument]]\nsymbols = ["ACME"]\nquote = "USD"\nborrow_fee = "360%"\n')
-    with backtest(binary, write(tmp_path, [50] * 2 + [55] * 8), *SHORT, "--config", config) as test:
+    config.write_text(f'[[instrument]]\nsymbols = ["ACME"]\nquote = "USD"\n{terms}\n')
+    flags = ["--config", config, "--borrow-fee", fee]
+    with backtest(binary, write(tmp_path, [50] * 2 + [55] * 8), *SHORT, *flags) as test:
         test.run(time_ms(1, 17))
         test.order("ACME", -100)
         test.run(time_ms(2, 17))
