@@ -304,7 +304,8 @@ impl Outcome {
                 format!(", first in {symbol} at {}", time(self.recorded(fill.time)))
             });
             warnings.push(format!(
-                "The exchange bought back the bot's short positions with {}{}. The result includes these trades.",
+                "The exchange placed {}{}. Each is a market order that buys back borrowed shares, as far as the book has \
+                 them. The result includes their trades.",
                 count(short_sales.buy_ins as usize, "buy-in"),
                 since.unwrap_or_default()
             ));
