@@ -137,7 +137,7 @@ fn open_files(
     }
     let has_short_sales = args.account.short_sales || config.venue.has_short_seller();
     let plays_stocks = are_stocks || markets.hours.is_some();
-    if args.account.short_sales && plays_stocks {
+    if has_short_sales && plays_stocks {
         // A commission in shares would leave a debt after a purchase that closes a short position.
         config.venue.charges_in_quote.get_or_insert(true);
     }

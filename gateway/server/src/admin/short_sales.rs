@@ -156,8 +156,10 @@ fn write_loans(json: &mut Json, views: &Views, stock: &Instrument) {
 fn find_stock<'c>(views: &'c Views, symbol: &str) -> Result<&'c Instrument, ApiError> {
     let instrument = find_instrument(views, symbol)?;
     if !instrument.is_stock() || instrument.contract.is_some() {
-        let text =
-            format!("{symbol} is no stock: if it is one, set stock = true in its [[instrument]]");
+        let text = format!(
+            "{symbol} is no stock: if it is one, set stock = true in its [[instrument]], or play its recording with \
+             --stocks --short-sales"
+        );
         return Err(rejection(400, text));
     }
     Ok(instrument)
