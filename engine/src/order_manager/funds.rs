@@ -140,12 +140,13 @@ impl Engine {
                 with_commission(plan.pays, draft.reserved_rate)
             }
         };
+        let cannot_rest = matches!(new.time_in_force, TimeInForce::Ioc | TimeInForce::Fok);
         let order = PlannedOrder {
             account: new.account,
             side: new.side,
             price: own_price(new.kind, draft.price, new.stop_price),
             quantity,
-            is_immediate,
+            is_immediate: is_immediate || (new.kind == OrderKind::Limit && cannot_rest),
             needs_margin: !draft.is_restored,
             replaces: OrderIndex::NONE,
         };

@@ -20,7 +20,7 @@ pub(crate) struct PlannedOrder {
     /// Its [`own_price`].
     pub(crate) price: Price,
     pub(crate) quantity: Quantity,
-    /// It is a market order that trades now, and then is closed.
+    /// It trades now, and then is closed.
     pub(crate) is_immediate: bool,
     /// False for an order that has passed that check earlier.
     pub(crate) needs_margin: bool,

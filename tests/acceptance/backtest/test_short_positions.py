@@ -161,14 +161,15 @@ def test_a_buy_in_gets_the_open_even_above_the_limit_of_its_auction_order(binary
     assert abs(Decimal(buy_in["price"]) - opening) < Decimal("0.1")
 
 
-def test_a_market_order_closes_a_losing_position_beside_a_stop_and_a_limit_order(binary, tmp_path):
+@pytest.mark.parametrize("terms", [{}, {"type": "LIMIT", "timeInForce": "IOC", "price": "57"}])
+def test_an_immediate_order_closes_a_losing_position_beside_a_stop_and_a_limit_order(binary, tmp_path, terms):
     with backtest(binary, write(tmp_path, [50] * 2 + [56] * 8), *SHORT) as test:
         test.run(time_ms(1, 17))
         test.order("ACMEUSD", -350)
         test.order("ACMEUSD", 350, type="STOP_LOSS", stopPrice="60")
         test.order("ACMEUSD", 350, type="LIMIT", timeInForce="GTC", price="40")
         test.run(time_ms(2, 17))
-        test.order("ACMEUSD", 350)
+        test.order("ACMEUSD", 350, **terms)
         assert "ACME" not in net_balances(test)
         test.finish()
 

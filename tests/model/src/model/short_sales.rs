@@ -175,6 +175,9 @@ impl Model {
             require(!self.short_sales.buy_ins.contains_key(&(account, asset)), NotBorrowable)?;
         }
         let trades_now = match occasion {
+            Occasion::Entry if kind == OrderKind::Limit => {
+                matches!(order.request.time_in_force, TimeInForce::Ioc | TimeInForce::Fok)
+            }
             Occasion::Entry => {
                 kind == OrderKind::Market && order.location != OrderLocation::Collected
             }
