@@ -66,7 +66,7 @@ pub(super) fn wake_up(machine: &Machine) -> Finding {
 /// Two loops that never sleep take turns on a core, and each turn lasts milliseconds.
 pub(super) fn reserved_cores(machine: &Machine) -> Finding {
     if let Some((core, count)) = machine.reserved.iter().find(|(_, count)| **count > 1) {
-        let advice = "stop all but one, or start each with --pin and a core of its own".to_owned();
+        let advice = "stop all but one, or give each a core with --pin if one more stays for their other threads".to_owned();
         let seen = format!("{count} exchanges have reserved core {core}");
         return Finding::costs(seen, "their orders wait for milliseconds", Fix::Manual(advice));
     }

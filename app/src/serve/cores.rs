@@ -39,8 +39,8 @@ pub(super) fn sharing_notice(local: &Local) -> Option<String> {
     let reserved = if local.is_exclusive { &local.cores[..] } else { &[] };
     let core = reserved.iter().find(|core| reservations::count(**core) > 1)?;
     Some(format!(
-        "another exchange has reserved core {core} too, so orders of both wait for milliseconds: stop it, or choose \
-         a free core with --pin CORE"
+        "another exchange has reserved core {core} too, so orders of both wait for milliseconds: stop it. With three \
+         cores or more, you can also choose a free one with --pin CORE"
     ))
 }
 
