@@ -1,7 +1,6 @@
 """Further tests of the example market maker. test_market_maker.py runs them with the fixtures of the Python package."""
 
 import json
-import signal
 import sys
 from decimal import Decimal
 
@@ -37,7 +36,8 @@ def test_a_repeated_report_counts_once_and_a_stop_leaves_no_order(exchange, tmp_
     with exchange.fault("user:TRADE", repeat=True):
         exchange.fill(exchange.open_orders("BTCUSDT")[0], "0.002")
         exchange.wait_for(lambda: ledger(tmp_path) == changes(exchange, before), timeout=SECONDS)
-    bot.send_signal(signal.SIGINT)
+    # Not SIGINT, which a process ignores if a shell has started its parent in the background.
+    bot.terminate()
     assert bot.wait(SECONDS) == 0
     assert exchange.open_orders("BTCUSDT") == []
     assert ledger(tmp_path) == changes(exchange, before)
