@@ -119,7 +119,7 @@ async function openLongAndShort(page) {
 async function useAllMargin(page) {
   await fillForm(page, 'SELL', 931, 'STK101', 10);
   await page.click('#go');
-  await has(page, '#result', /^Rejected -2010 .*margin.* Short selling power: 9,300\.00 USD\.$/);
+  await has(page, '#result', /^Rejected -2010 .*insufficient balance.* Short selling power: 9,300\.00 USD\.$/);
   await isInView(page, '#result');
   await look(page, 'rejected');
   await fillForm(page, 'SELL', 930, 'STK101', 10);
