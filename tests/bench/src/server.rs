@@ -40,20 +40,10 @@ impl Server {
         durability: &str,
         settings: &[&str],
     ) -> Result<Server> {
-        Server::with_command(outcry(program)?, symbols, durability, settings)
+        Server::with_instruments(outcry(program)?, &pairs(symbols), durability, settings)
     }
 
-    /// Like `with_symbols`. The arguments of `outcry` are appended to `command`.
-    pub(crate) fn with_command(
-        command: Command,
-        symbols: usize,
-        durability: &str,
-        settings: &[&str],
-    ) -> Result<Server> {
-        Server::with_instruments(command, &pairs(symbols), durability, settings)
-    }
-
-    /// Like `with_command`, with the instruments of this TOML text.
+    /// Like `with_symbols`, with the instruments of this TOML text. The arguments of `outcry` are appended to `command`.
     pub(crate) fn with_instruments(
         mut command: Command,
         instruments: &str,
@@ -210,7 +200,8 @@ fn configuration() -> String {
     )
 }
 
-fn pairs(symbols: usize) -> String {
+/// The TOML text of this many instruments.
+pub(crate) fn pairs(symbols: usize) -> String {
     let mut text = String::new();
     let named = PAIRS.map(|(base, price)| (base.to_owned(), price));
     let numbered = (PAIRS.len()..).map(|number| (format!("COIN{number}"), 100));

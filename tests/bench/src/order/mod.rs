@@ -29,9 +29,11 @@ use self::stages::{STAGES, by_stage};
 use self::stepped_server::SteppedServer;
 use crate::Result;
 use crate::peak::{MIX_PERCENT, TOLERANCE_POINTS, fix_address, fix_options};
-use crate::server::check_logged;
+use crate::server::{check_logged, pairs};
 
 const ACCOUNTS: usize = 8;
+/// The warm-up is repeated for each such number of symbols.
+const USUAL_SYMBOLS: usize = 100;
 /// Single orders arrive at the average rate of a day, and full batches at that of a peak.
 const SINGLE: Pace = Pace { batch: 1, rate: 43_000, batches: 1_720 };
 const FULL: Pace = Pace { batch: 64, rate: 215_000, batches: 270 };
@@ -65,7 +67,7 @@ pub struct Arguments {
     #[arg(long, value_name = "FOLDER")]
     keep: Option<PathBuf>,
     /// The number of symbols; with one, the warm-up fills each account's history of closed orders
-    #[arg(long, default_value_t = 100, conflicts_with_all = ["check", "record"])]
+    #[arg(long, default_value_t = USUAL_SYMBOLS, conflicts_with_all = ["check", "record"])]
     symbols: usize,
     /// Trade stocks, with accounts that sell them short and hold a position in each
     #[arg(long, conflicts_with_all = ["check", "record"])]
@@ -122,7 +124,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     let mut counts = Vec::new();
     for &via in &arguments.via {
         let mut client = Client::start(arguments, via)?;
-        client.warm_up()?;
+        client.warm_up(arguments.symbols)?;
         client.server.start_counting()?;
         for pace in [FULL, SINGLE] {
             let count = client.count(arguments, pace)?;
@@ -189,16 +191,17 @@ impl Client {
         if via == Via::JsonLogged {
             settings.extend(LOGGED_SETTINGS);
         }
-        if arguments.short_sales {
-            settings.push(short_sellers::SETTING);
-        }
         settings.extend(arguments.set.iter().map(String::as_str));
         if matches!(via, Via::Fix | Via::FixSbe | Via::StandardFix | Via::StandardFix42) {
             settings.push("fix.order_entry=127.0.0.1:0");
         }
+        let mut instruments = pairs(arguments.symbols);
+        if arguments.short_sales {
+            instruments += short_sellers::INSTRUMENT_DEFAULTS;
+        }
         let (server, (batches, credentials)) = SteppedServer::start(
             arguments.program.as_deref(),
-            arguments.symbols,
+            &instruments,
             &settings,
             |server| {
                 let (credentials, symbols) = if arguments.short_sales {
@@ -240,8 +243,10 @@ impl Client {
         Ok(Client { via, server, batches, rest: None, credentials })
     }
 
-    fn warm_up(&mut self) -> Result<()> {
-        self.send_all(WARM_UP)?;
+    fn warm_up(&mut self, symbols: usize) -> Result<()> {
+        for _ in 0..symbols.div_ceil(USUAL_SYMBOLS) {
+            self.send_all(WARM_UP)?;
+        }
         // Work that is done once a second now has its turn, and does not fall into a count.
         self.server.advance(Duration::from_secs(2))?;
         self.send_all(RESUMED)?;

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use crate::Result;
 use crate::server::Server;
 
-/// The pairs of the benchmark become stocks.
-pub(super) const SETTING: &str = "instrument_defaults.stock=true";
+/// It makes the pairs of the benchmark stocks.
+pub(super) const INSTRUMENT_DEFAULTS: &str = "[instrument_defaults]\nstock = true\n";
 const CURRENCY: &str = "USDT";
 /// The orders choose their symbols at random, so a few may never trade.
 const POSITIONS_PERCENT_MIN: usize = 90;

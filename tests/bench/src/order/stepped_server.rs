@@ -48,7 +48,7 @@ impl SteppedServer {
     /// sign their logons with the real time.
     pub(super) fn start<T: Send>(
         program: Option<&Path>,
-        symbols: usize,
+        instruments: &str,
         settings: &[&str],
         set_up: impl FnOnce(&Server) -> Result<T> + Send,
     ) -> Result<(SteppedServer, T)> {
@@ -63,7 +63,7 @@ impl SteppedServer {
         let settings = [&[NO_HOLD, NO_SNAPSHOTS][..], &THREADS, settings].concat();
         let (server, result) = thread::scope(|scope| {
             let starting = scope.spawn(|| -> Result<_> {
-                let server = Server::with_command(command, symbols, "async", &settings)?;
+                let server = Server::with_instruments(command, instruments, "async", &settings)?;
                 let result = set_up(&server)?;
                 Ok((server, result))
             });
