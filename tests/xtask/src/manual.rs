@@ -57,20 +57,20 @@ mod tests {
     fn one_word_above_the_limit_is_found_only_on_a_users_page() {
         for (path, is_found) in [
             (INDEX, true),
-            ("docs/reference/b.md", true),
-            ("docs/reference/b.toml", false),
+            ("docs/reference/admin.md", true),
+            ("docs/reference/example.toml", false),
             ("docs/internals/b.md", false),
             ("README.md", false),
         ] {
-            let files = [page("docs/start/a.md", MANUAL_WORDS_MAX), page(path, 1)];
+            let files = [page("docs/start/clients.md", MANUAL_WORDS_MAX), page(path, 1)];
             assert_eq!(long_manual(&files).is_some(), is_found, "{path}");
         }
     }
 
     #[test]
     fn a_long_guide_is_found() {
-        assert!(long_guide(&page("docs/guides/a.md", GUIDE_WORDS_MAX)).is_none());
-        assert!(long_guide(&page("docs/guides/a.md", GUIDE_WORDS_MAX + 1)).is_some());
-        assert!(long_guide(&page("docs/reference/a.md", GUIDE_WORDS_MAX + 1)).is_none());
+        assert!(long_guide(&page("docs/guides/backtest.md", GUIDE_WORDS_MAX)).is_none());
+        assert!(long_guide(&page("docs/guides/backtest.md", GUIDE_WORDS_MAX + 1)).is_some());
+        assert!(long_guide(&page("docs/reference/admin.md", GUIDE_WORDS_MAX + 1)).is_none());
     }
 }
