@@ -32,7 +32,8 @@ fn collect() -> Samples {
         (RandomLog::extended(5, shape), STEPS),
         (RandomLog::futures(5, shape), STEPS / 4),
         (RandomLog::stocks(5, shape), STEPS / 4),
-        (RandomLog::short_sales(5, shape), STEPS / 4),
+        // A few accounts trade enough to get margin calls.
+        (RandomLog::short_sales(5, Shape { accounts: 4, open_orders: 60, ..shape }), STEPS / 2),
     ] {
         let (mut slots, mut engine) = (slots(), Engine::new());
         for sequence in 1..=steps {
