@@ -403,6 +403,8 @@ fn an_order_reports_why_it_expired() {
         (CloseReason::EndOfDay, json!(null)),
         (CloseReason::EndOfAuction, json!(null)),
         (CloseReason::Deleveraging, json!(null)),
+        (CloseReason::MarginCall, json!("EXCHANGE_CANCELED")),
+        (CloseReason::Recall, json!("EXCHANGE_CANCELED")),
     ];
     assert_eq!(reasons.len(), CloseReason::ALL.len());
     for (reason, expected) in reasons {
