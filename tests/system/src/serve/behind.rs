@@ -139,7 +139,7 @@ fn readyz_names_a_disk_that_is_too_full_for_the_snapshot() {
     launcher.arg(&old_data).arg(late.data());
 
     // The disk is filled after the node has opened its logs, and before it learns that it is behind.
-    servers.iter_mut().for_each(|server| server.process.signal(Signal::STOP));
+    servers.iter_mut().for_each(|server| server.process.pause());
     let process = late.spawn_with(&mut launcher);
     // The node closes its port for a moment when it finds that it is behind, so any request can fail.
     let says = |words: &str| {

@@ -59,6 +59,19 @@ pub(super) struct Process {
 }
 
 impl Process {
+    /// Pauses it, and waits for all its threads. On a busy machine they keep running for a while after the signal.
+    pub(crate) fn pause(&mut self) {
+        self.signal(Signal::STOP);
+        let is_paused = |thread: fs::DirEntry| {
+            // A thread may end at any moment.
+            let status = fs::read_to_string(thread.path().join("status")).ok();
+            status.is_none_or(|status| status.contains("T (stopped)"))
+        };
+        // Only Linux lists them.
+        let threads = || fs::read_dir(format!("/proc/{}/task", self.id())).into_iter().flatten();
+        until("all threads are paused", || threads().flatten().all(is_paused));
+    }
+
     /// Starts `outcry`. Its output is appended to `log`.
     pub(super) fn start(arguments: &[&str], log: &Path) -> Process {
         Process::spawn(&mut command(arguments), log)

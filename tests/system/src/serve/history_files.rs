@@ -8,7 +8,6 @@ use std::path::PathBuf;
 
 use outcry::copies;
 use protocol::random::Random;
-use sdk::Signal;
 use serde_json::{Value, json};
 use test_support::until;
 
@@ -376,7 +375,7 @@ fn a_full_disk_loses_no_history() {
     model.check(&server);
 
     // The file system ends with the process, so its files are copied before the kill.
-    server.process.signal(Signal::STOP);
+    server.process.pause();
     for entry in fs::read_dir(&small_disk).unwrap().map(Result::unwrap) {
         fs::copy(entry.path(), views.join(entry.file_name())).unwrap();
     }

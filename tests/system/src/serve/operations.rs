@@ -110,7 +110,7 @@ fn a_forced_recovery_reuses_no_id_and_fences_the_old_nodes_when_they_return() {
     });
     assert!(recovered["promotion"]["idGap"].as_u64() > Some(0), "{recovered}");
     until("it leads", || is_ready(&alone));
-    alone.process.signal(Signal::STOP);
+    alone.process.pause();
     let old = start_all(&settings[..2]);
     let lost = until("an order on the old side", || order_id(&old[0]));
     alone.process.signal(Signal::CONT);

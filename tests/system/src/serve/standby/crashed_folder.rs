@@ -1,6 +1,6 @@
 //! Every command that reads a stopped folder, on the leader of a cluster that has crashed and rebooted.
 
-use sdk::{Signal, unix_ms};
+use sdk::unix_ms;
 use serde_json::json;
 
 use super::trial::{paste, paste_start, printed_command};
@@ -61,7 +61,7 @@ fn trade_and_crash(settings: &[Setting], mut nodes: Vec<Server>, key: &Credentia
     for number in 0..60 {
         socket.ok("order.place", &order(&format!("order-{number}")));
     }
-    nodes.iter_mut().for_each(|follower| follower.process.signal(Signal::STOP));
+    nodes.iter_mut().for_each(|follower| follower.process.pause());
     socket
         .send(json!({ "id": 0, "method": "order.place", "params": order(IN_FLIGHT) }).to_string());
     let search = format!("grep -q {IN_FLIGHT} data/log/commands-*");

@@ -95,7 +95,7 @@ fn a_cluster_ignores_a_distant_or_paused_standby_which_resumes_at_another_node()
     let distant = Rule::Delayed(Duration::from_millis(300));
     sites.links.set(4, distant, distant);
     let mut standby = sites.new_standby(4, &[1, 2, 3]).start();
-    standby.process.signal(Signal::STOP);
+    standby.process.pause();
     let mut orders = Vec::from_iter(nodes.iter().map(|node| bid(node, &key)));
     for node in &nodes {
         // The timeout follows the delay between the members.
