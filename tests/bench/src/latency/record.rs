@@ -1,4 +1,4 @@
-//! What the client saw in one run, and its percentiles.
+//! The latencies of one run, and their percentiles.
 
 use std::fmt;
 

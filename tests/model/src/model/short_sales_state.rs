@@ -1,4 +1,4 @@
-//! What the model keeps for short sales.
+//! The model's state of short sales: margin rates, lending terms, debts and pending buy-ins.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! What an operator sets for short sales: the flag, the configuration, the admin API, its commands and checkpoints.
+//! Tests of the settings of short sales: the flag, the configuration, the admin API, its commands and checkpoints.
 
 use serde_json::{Value, json};
 
