@@ -6,31 +6,32 @@ use gateway_core::exchange_info::shape::{
 use protocol::{InstrumentDefinition, OrderKind, StpMode};
 
 /// All changeable fields of an instrument, as text, always in the same order.
-pub(crate) fn instrument_fields(it: &InstrumentDefinition) -> Vec<(String, String)> {
+pub(crate) fn instrument_fields(definition: &InstrumentDefinition) -> Vec<(String, String)> {
     let mut settings = Vec::new();
     let mut put = |key: &str, value: String| settings.push((key.to_string(), value));
     for precision in PRECISIONS {
-        put(&snake_case(precision.json), (precision.get)(it).to_string());
+        put(&snake_case(precision.json), (precision.get)(definition).to_string());
     }
-    put("order_types", OrderKind::names(it.order_kinds).join(" "));
+    put("order_types", OrderKind::names(definition.order_kinds).join(" "));
     for capability in CAPABILITIES {
-        put(&snake_case(capability.json), (it.flags & capability.bit != 0).to_string());
+        put(&snake_case(capability.json), (definition.flags & capability.bit != 0).to_string());
     }
-    put("stock", it.is_stock().to_string());
-    put("permissions", permission_names(it.permissions).join(" "));
-    put("default_self_trade_prevention_mode", it.default_stp_mode.to_string());
-    let modes = StpMode::names(it.allowed_stp_modes).join(" ");
+    put("stock", definition.is_stock().to_string());
+    put("permissions", permission_names(definition.permissions).join(" "));
+    put("default_self_trade_prevention_mode", definition.default_stp_mode.to_string());
+    let modes = StpMode::names(definition.allowed_stp_modes).join(" ");
     put("allowed_self_trade_prevention_modes", modes);
-    put("reference_price", decimal_text(u128::from(it.reference_price.0)));
+    put("reference_price", decimal_text(u128::from(definition.reference_price.0)));
     for shape in FILTERS {
         for field in shape.fields {
-            let value = match it.filters.has(shape.bit) {
-                true => field.kind.text((field.get)(&it.filters)),
-                false => "none".to_string(),
+            let value = if definition.filters.has(shape.bit) {
+                field.kind.text((field.get)(&definition.filters))
+            } else {
+                "none".to_string()
             };
             put(&format!("{}.{}", shape.key(), snake_case(field.json)), value);
         }
     }
-    put("other_filters", String::from_utf8_lossy(it.other_filters.as_bytes()).into_owned());
+    put("other_filters", String::from_utf8_lossy(definition.other_filters.as_bytes()).into_owned());
     settings
 }

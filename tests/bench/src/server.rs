@@ -51,7 +51,8 @@ impl Server {
         settings: &[&str],
     ) -> Result<Server> {
         let folders = Folders::new(None)?;
-        let (folder, runtime) = (folders.data.path(), folders.shared_memory.path());
+        let folder = folders.data.path();
+        let runtime = folders.shared_memory.path();
         let data_section = format!("[data]\nruntime_directory = {runtime:?}\n");
         fs::write(folder.join("bench.toml"), data_section + &configuration() + instruments)?;
         command.args(["serve", "--listen", "127.0.0.1:0", "--seed", "1"]);
@@ -90,7 +91,7 @@ impl Server {
             let thread = thread?.path();
             // A thread may end at any moment.
             let read = |file: &str| fs::read_to_string(thread.join(file)).unwrap_or_default();
-            let ran_ns = read("schedstat").split(' ').next().and_then(|it| it.parse().ok());
+            let ran_ns = read("schedstat").split(' ').next().and_then(|field| field.parse().ok());
             // Up to release 0.3, the only order thread had another name.
             *times.entry(read("comm").trim_end().replace("gateway", "orders")).or_default() +=
                 Duration::from_nanos(ran_ns.unwrap_or(0));
@@ -100,8 +101,11 @@ impl Server {
 
     /// CPU time so far of the threads with this name, or of all that still run.
     pub(crate) fn cpu_of_threads(&self, name: Option<&str>) -> Result<Duration> {
-        let threads = self.cpu_by_thread()?.into_iter();
-        Ok(threads.filter(|it| name.is_none_or(|name| it.0 == name)).map(|it| it.1).sum())
+        let times = self.cpu_by_thread()?;
+        Ok(match name {
+            Some(name) => times.get(name).copied().unwrap_or_default(),
+            None => times.values().sum(),
+        })
     }
 
     /// Stops its process, or lets it continue.
