@@ -67,7 +67,7 @@ impl<T: Clone, const PAGE: usize, const FLAT: usize> Paged<T, PAGE, FLAT> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push(&mut self, item: T) {
         if self.flat.len() < self.flat.capacity().min(FLAT) {
             self.flat.push(item);
@@ -96,9 +96,10 @@ impl<T: Clone, const PAGE: usize, const FLAT: usize> Paged<T, PAGE, FLAT> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn pop(&mut self) -> Option<T> {
         let Some(last) = self.paged_len.checked_sub(1) else { return self.flat.pop() };
+        cold_path();
         self.paged_len = last;
         Some(self.pages[last / PAGE][last % PAGE].clone())
     }
@@ -139,7 +140,7 @@ impl<T, const PAGE: usize, const FLAT: usize> Index<usize> for Paged<T, PAGE, FL
         }
         cold_path();
         let paged = index.wrapping_sub(FLAT);
-        assert!(paged < self.paged_len, "there is no item {index}");
+        assert!(paged < self.paged_len, "an index is past the end of its list");
         &self.pages[paged / PAGE][paged % PAGE]
     }
 }
@@ -152,7 +153,7 @@ impl<T, const PAGE: usize, const FLAT: usize> IndexMut<usize> for Paged<T, PAGE,
         }
         cold_path();
         let paged = index.wrapping_sub(FLAT);
-        assert!(paged < self.paged_len, "there is no item {index}");
+        assert!(paged < self.paged_len, "an index is past the end of its list");
         &mut self.pages[paged / PAGE][paged % PAGE]
     }
 }

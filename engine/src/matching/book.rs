@@ -222,7 +222,7 @@ impl Book {
     }
 
     /// Subtracts `quantity` from the visible quantity of a resting order's level. Returns the updated level.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn reduce(&mut self, order: &Order, quantity: Quantity) -> Level {
         assert_rests(order);
         let queue = &mut self.queues[order.queue as usize];

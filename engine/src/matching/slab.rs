@@ -206,12 +206,12 @@ impl Slab {
         self.by_id.len()
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get(&self, index: OrderIndex) -> &Order {
         &self.entries.orders[index.0 as usize]
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get_mut(&mut self, index: OrderIndex) -> &mut Order {
         &mut self.entries.orders[index.0 as usize]
     }

@@ -39,6 +39,8 @@ pub(crate) trait Links {
 pub(crate) struct Chains {
     /// The first entry of each chain.
     first: Paged<OrderIndex, { size(1_024) }, { size(262_144) }>,
+    /// The length of `first`, which takes more instructions to find.
+    buckets: usize,
     /// The number of buckets, rounded up to a power of two, less one.
     mask: usize,
     len: usize,
@@ -48,7 +50,7 @@ impl Default for Chains {
     fn default() -> Chains {
         let mut first = Paged::default();
         first.extend_to(STEP_BUCKETS, OrderIndex::NONE);
-        Chains { first, mask: STEP_BUCKETS - 1, len: 0 }
+        Chains { first, buckets: STEP_BUCKETS, mask: STEP_BUCKETS - 1, len: 0 }
     }
 }
 
@@ -61,7 +63,7 @@ impl Chains {
     #[inline(always)]
     fn bucket(&self, hash: u32) -> usize {
         let split = hash as usize & self.mask;
-        core::hint::select_unpredictable(split < self.first.len(), split, split & self.mask >> 1)
+        core::hint::select_unpredictable(split < self.buckets, split, split & self.mask >> 1)
     }
 
     /// Returns the entry in this hash's chain for which `is_match` is true.
@@ -96,7 +98,7 @@ impl Chains {
 
     /// Grows the table to hold this many entries.
     pub(crate) fn reserve(&mut self, links: &mut impl Links, indexes: usize) {
-        while indexes > self.first.len() / BUCKETS_PER_ENTRY_MIN {
+        while indexes > self.buckets / BUCKETS_PER_ENTRY_MIN {
             self.grow(links);
         }
     }
@@ -117,7 +119,7 @@ impl Chains {
         index: OrderIndex,
     ) -> OrderIndex {
         debug_assert!(!index.is_none(), "the null index joins a chain");
-        if self.len >= self.first.len() / BUCKETS_PER_ENTRY_MIN {
+        if self.len >= self.buckets / BUCKETS_PER_ENTRY_MIN {
             self.grow(links);
         }
         self.len += 1;
@@ -135,9 +137,10 @@ impl Chains {
     #[cold]
     #[inline(never)]
     fn grow(&mut self, links: &mut impl Links) {
-        let added = self.first.len()..self.first.len() + STEP_BUCKETS;
+        let added = self.buckets..self.buckets + STEP_BUCKETS;
         assert!(added.end <= 1 << 31, "fewer than 2^28 open orders");
         self.first.extend_to(added.end, OrderIndex::NONE);
+        self.buckets = added.end;
         self.mask = added.end.next_power_of_two() - 1;
         for bucket in added {
             let chain =
@@ -150,9 +153,10 @@ impl Chains {
     #[cold]
     #[inline(never)]
     fn shrink(&mut self, links: &mut impl Links) {
-        let length = self.first.len() - STEP_BUCKETS;
+        let length = self.buckets - STEP_BUCKETS;
         let chains: [_; STEP_BUCKETS] = core::array::from_fn(|offset| self.first[length + offset]);
         self.first.truncate(length);
+        self.buckets = length;
         self.mask = length.next_power_of_two() - 1;
         for chain in chains {
             self.put_all(links, chain);
@@ -189,7 +193,7 @@ impl Chains {
             }
             links.set_next(before, next);
         }
-        if (self.first.len() - STEP_BUCKETS) / BUCKETS_PER_ENTRY_MAX > self.len {
+        if (self.buckets - STEP_BUCKETS) / BUCKETS_PER_ENTRY_MAX > self.len {
             self.shrink(links);
         }
     }
@@ -202,7 +206,7 @@ impl Chains {
         range: Range<u64>,
     ) -> impl Iterator<Item = OrderIndex> + 'a {
         // Every bucket of this many bits exists, and some are split by the next bit.
-        let bits = self.first.len().ilog2();
+        let bits = self.buckets.ilog2();
         let prefix = |reversed: u64| reversed >> (u32::BITS - bits);
         let prefixes =
             if range.is_empty() { 0..0 } else { prefix(range.start)..prefix(range.end - 1) + 1 };

@@ -93,7 +93,7 @@ impl Engine {
             self.closed_client_ids.free(&name);
         }
         let market = self.venue.market(new.instrument).expect("the instrument was checked");
-        match self.check_state(&draft, owner, market) {
+        match self.check_state::<true>(&draft, owner, market) {
             Ok(checked) => self.place(&draft, checked, out),
             Err(reason) => {
                 out.emit(CommandRefused { part: CommandPart::New, reason });
@@ -288,10 +288,10 @@ impl Engine {
         };
         self.prefetch_around(index);
         self.check_kill_switches(account)?;
-        match self.orders.get(index).extra {
-            NONE => self.replace::<true>(index, replace, out),
-            _ => self.replace_with_extra(index, replace, out),
+        if self.orders.get(index).extra != NONE || self.may_sell_short(account) {
+            return self.replace_any(index, replace, out);
         }
+        self.replace::<true>(index, replace, out)
     }
 
     /// Checks the kill switches of the venue and of the account, which must exist.
@@ -303,7 +303,7 @@ impl Engine {
 
     #[cold]
     #[inline(never)]
-    fn replace_with_extra(
+    fn replace_any(
         &mut self,
         index: OrderIndex,
         replace: &ReplaceOrder,
@@ -410,7 +410,7 @@ impl Engine {
         }
         let held = extra.map_or(cost(order.side, order.price, order.remaining), |extra| extra.held);
         let takes = market.is_reached_by(order.side, price) && !market.is_collecting();
-        self.check_replacement(
+        self.check_replacement::<IS_PLAIN>(
             index,
             held,
             (price, quantity, Quantity(consumed.0 + quantity.0)),
@@ -420,7 +420,7 @@ impl Engine {
 
     /// Checks the funds for a new price and open quantity, and that a LIMIT_MAKER does not trade.
     #[inline(always)]
-    pub(super) fn check_replacement(
+    pub(super) fn check_replacement<const IS_PLAIN: bool>(
         &self,
         index: OrderIndex,
         held: Amount,
@@ -432,7 +432,7 @@ impl Engine {
         let needed = with_commission(cost(order.side, price, quantity), reserved_rate);
         let more = needed - held;
         let mut loan = Amount::ZERO;
-        if self.may_sell_short(order.account) {
+        if !IS_PLAIN && self.may_sell_short(order.account) {
             loan = self.check_replacement_loan(index, price, quantity, more)?;
         } else {
             let free = self.ledger.entry(order.paying).balance.free;

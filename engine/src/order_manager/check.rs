@@ -34,10 +34,10 @@ impl Engine {
         let market = self.check_identity(draft.request.account, draft.request.instrument)?;
         let owner = self.orders.find_owner(Owner::of(draft.request));
         self.check_request(draft, owner, market)?;
-        self.check_state(draft, owner, market)
+        self.check_state::<true>(draft, owner, market)
     }
 
-    /// Fast path of `check` for an order that [`is_usual`] on its market.
+    /// Fast path of `check` for an order that [`is_usual`] on its market, of an account that may not sell short.
     #[inline(always)]
     pub(crate) fn check_usual(
         &self,
@@ -47,7 +47,7 @@ impl Engine {
         self.check_account(draft.request.account)?;
         let owner = self.orders.find_owner(Owner::of(draft.request));
         self.check_usual_request(draft, owner, market)?;
-        self.check_state(draft, owner, market)
+        self.check_state::<false>(draft, owner, market)
     }
 
     /// Checks the instrument and the account (§3.1).
@@ -142,7 +142,7 @@ impl Engine {
 
     /// Runs the checks that depend on the account's orders and funds, and on the book (§3.14 to 17).
     #[inline(always)]
-    pub(crate) fn check_state(
+    pub(crate) fn check_state<const MAY_BORROW: bool>(
         &self,
         draft: &Draft<'_>,
         owner: Option<u32>,
@@ -157,7 +157,11 @@ impl Engine {
         if self.closed_client_ids.is_enabled() {
             self.check_closed(Owner::of(new), &new.client_order_id, false)?;
         }
-        let funds = self.check_funds(draft, owner, market)?;
+        let funds = if MAY_BORROW {
+            self.check_funds(draft, owner, market)?
+        } else {
+            self.check_own_funds(draft, owner, market)?
+        };
         self.check_triggers(draft, market)?;
         Ok(CheckedOrder { owner, client_id_hash, funds })
     }

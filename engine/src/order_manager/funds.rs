@@ -43,15 +43,29 @@ impl Engine {
         owner: Option<u32>,
         market: &Market,
     ) -> Result<Funds, RejectReason> {
-        let new = draft.request;
-        if self.may_sell_short(new.account) {
+        if self.may_sell_short(draft.request.account) {
             return self.check_funds_with_loan(&{ *draft }, market);
         }
+        self.check_own_funds(draft, owner, market)
+    }
+
+    /// Like `check_funds`, for an account that may not sell short.
+    #[inline(always)]
+    pub(crate) fn check_own_funds(
+        &self,
+        draft: &Draft<'_>,
+        owner: Option<u32>,
+        market: &Market,
+    ) -> Result<Funds, RejectReason> {
+        let new = draft.request;
         let row = match owner {
             Some(owner) => Some(self.orders.owned(owner).paying(new.side)),
             None => self.ledger.find(new.account, market.paying_asset(new.side)),
         };
-        let free = row.map_or(Amount::ZERO, |row| self.ledger.entry(row).balance.free);
+        let free = match row {
+            Some(row) => self.ledger.entry(row).balance.free,
+            None => Amount::ZERO,
+        };
         assert!(free >= Amount::ZERO, "an account owes");
         self.check_balance(draft, market, free)
     }

@@ -137,7 +137,7 @@ impl Ledger {
         Row(at)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn entry(&self, row: Row) -> &Entry {
         &self.entries[row.0 as usize]
     }
@@ -224,7 +224,9 @@ impl Ledger {
 
     #[inline(always)]
     fn sum_of_leg(&self, leg: &Leg) -> Amount {
-        let [payer, payee, venue] = [leg.payer, leg.payee, leg.venue].map(|row| self.entry(row));
+        let payer = self.entry(leg.payer);
+        let payee = self.entry(leg.payee);
+        let venue = self.entry(leg.venue);
         assert!(payer.asset == payee.asset && payer.asset == venue.asset, "assets differ");
         let of_venue = venue.balance.total();
         match leg.payer == leg.payee {

@@ -234,7 +234,7 @@ impl Engine {
         let takes = order.phase == Phase::Resting
             && !market.is_collecting()
             && market.is_reached_in_place_of(order, price);
-        self.check_replacement(index, self.orders.held(index), (price, open, total), takes)
+        self.check_replacement::<false>(index, self.orders.held(index), (price, open, total), takes)
     }
 }
 

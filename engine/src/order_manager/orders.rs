@@ -203,7 +203,7 @@ impl Orders {
         self.slab.len()
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get(&self, index: OrderIndex) -> &Order {
         self.slab.get(index)
     }
@@ -380,7 +380,7 @@ impl Orders {
         at
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn owned(&self, owner: u32) -> &OwnerOrders {
         &self.owners[owner as usize]
     }
@@ -404,7 +404,7 @@ impl Orders {
         self.by_owner.in_hash_range(hashes).map(|at| &self.owners[at as usize])
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn extra(&self, index: OrderIndex) -> Option<&Extra> {
         match self.get(index).extra {
             NONE => None,
@@ -461,7 +461,7 @@ impl Orders {
     }
 
     /// Returns the visible quantity of a resting order.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn shown(&self, index: OrderIndex) -> Quantity {
         match self.extra(index) {
             Some(extra) if extra.is_iceberg() => extra.shown,
@@ -476,7 +476,7 @@ impl Orders {
     }
 
     /// Returns the order's current hold.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn held(&self, index: OrderIndex) -> Amount {
         match self.extra(index) {
             None => self.get(index).hold(),
@@ -722,7 +722,7 @@ impl Orders {
     }
 
     /// Returns the executed plus the prevented quantity. Avoids reading the cold part if that is zero.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn consumed(&self, index: OrderIndex) -> Quantity {
         match self.get(index).is_touched {
             true => self.cold(index).consumed(),

@@ -33,6 +33,7 @@ impl Engine {
             && !self.venue.charges_in_quote
             && let Some(market) = self.venue.market(new.request.instrument)
             && is_usual(&draft, market)
+            && !self.may_sell_short(new.request.account)
         {
             // The same steps as below. On this fast path the compiler can remove most of them.
             let checked = self.check_usual(&draft, market)?;

@@ -11,10 +11,10 @@ use protocol::short_sales::{LoanCause, LoanChanged, StockPosition};
 use protocol::*;
 
 impl Engine {
-    /// The account must exist.
     #[inline(always)]
     pub(crate) fn may_sell_short(&self, account: AccountId) -> bool {
-        self.venue.accounts[account.0 as usize].permissions & account_permission::SHORT_SALES != 0
+        let account = self.venue.account(account);
+        account.is_some_and(|account| account.permissions & account_permission::SHORT_SALES != 0)
     }
 
     /// Checks an order of an account that may sell short. Returns the loan with which its free balance is `needed`.

@@ -100,15 +100,16 @@ impl Engine {
                 }
             });
         }
-        for owned in self.orders.owners_in_hash_range(slice.clone()) {
+        // `for_each` runs the nested loops over shards and cells as such, which `for` cannot.
+        self.orders.owners_in_hash_range(slice.clone()).for_each(|owned| {
             sum.add_any(|out| {
                 self.save_day(owned, out);
                 self.save_holding(owned, out);
             });
-        }
-        for entry in self.ledger.in_hash_range(slice.clone()) {
+        });
+        self.ledger.in_hash_range(slice.clone()).for_each(|entry| {
             sum.add(0, |out| save_balance(entry, out));
-        }
+        });
         let venue = &self.venue;
         for at in part(venue.markets.len(), &slice) {
             let market = &venue.markets[at];
