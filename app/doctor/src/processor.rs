@@ -74,6 +74,13 @@ pub(super) fn reserved_cores(machine: &Machine) -> Finding {
         return Finding::fine("no exchange has reserved a core");
     }
     let reserved = listed(&machine.reserved.keys().copied().collect());
+    let online = numbers(&machine.read(&format!("{CORES}/online")).unwrap_or_default());
+    if !online.is_empty() && online.iter().all(|core| machine.reserved.contains_key(core)) {
+        let advice = "stop an exchange, so that a core stays for the other threads".to_owned();
+        let seen = format!("every core is reserved: {reserved}");
+        let cost = "other threads interrupt the polling loops, and orders wait for milliseconds";
+        return Finding::costs(seen, cost, Fix::Manual(advice));
+    }
     Finding::fine(format!("{reserved}, each for one exchange"))
 }
 

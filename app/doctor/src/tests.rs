@@ -104,6 +104,14 @@ fn a_core_that_two_exchanges_have_reserved_costs() {
 }
 
 #[test]
+fn reservations_that_leave_no_core_for_other_threads_cost() {
+    let reserve = |machine: &mut Machine| machine.reserved = [(0, 1), (1, 1)].into();
+    let online = format!("{CPUS}/online");
+    check(processor::reserved_cores, &[(&online, "0-2")], reserve, State::Fine);
+    check(processor::reserved_cores, &[(&online, "0-1")], reserve, State::Costs);
+}
+
+#[test]
 fn the_hyper_thread_of_a_reserved_core_costs_unless_it_can_stay_idle() {
     for (online, siblings, reserved, expected) in [
         ("0-1", "1", &[1][..], State::Fine),

@@ -34,14 +34,22 @@ pub(super) fn prepare(local: &mut Local) -> Result<()> {
     Ok(())
 }
 
-/// The banner's line about a reserved core that another exchange has reserved too.
+/// The banner's line about a core that this exchange shares with another one's polling loop.
 pub(super) fn sharing_notice(local: &Local) -> Option<String> {
-    let reserved = if local.is_exclusive { &local.cores[..] } else { &[] };
-    let core = reserved.iter().find(|core| reservations::count(**core) > 1)?;
-    Some(format!(
-        "another exchange has reserved core {core} too, so orders of both wait for milliseconds: stop it. With three \
-         cores or more, you can also choose a free one with --pin CORE"
-    ))
+    if !local.is_exclusive {
+        return None;
+    }
+    if let Some(core) = local.cores.iter().find(|core| reservations::count(**core) > 1) {
+        return Some(format!(
+            "another exchange has reserved core {core} too, so orders of both wait for milliseconds: stop it. With three \
+             cores or more, you can also choose a free one with --pin CORE"
+        ));
+    }
+    reservations::is_every_core_taken().then(|| {
+        "every core is reserved, so the other threads of this exchange run beside another exchange's loop, and orders \
+         wait for milliseconds: stop that exchange"
+            .to_owned()
+    })
 }
 
 /// A thread that a pinned one starts inherits its core. Ours leave it by themselves, and this moves those of libraries.

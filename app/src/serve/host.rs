@@ -89,9 +89,11 @@ pub(super) fn engine_placement(node: &NodeHandle) -> Option<EnginePlacement> {
     let others = platform::cores::of_thread(std::process::id())?;
     let is_exclusive = cores.iter().all(|core| !others.contains(core));
     let is_reserved_twice = |core: &usize| platform::reservations::count(*core) > 1;
+    let is_shared =
+        cores.iter().any(is_reserved_twice) || platform::reservations::is_every_core_taken();
     Some(EnginePlacement {
         is_exclusive,
-        is_shared: is_exclusive && cores.iter().any(is_reserved_twice),
+        is_shared: is_exclusive && is_shared,
         thread: thread.name,
         thread_id: thread.id,
         cores,

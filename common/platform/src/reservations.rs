@@ -33,6 +33,12 @@ pub fn count(core: usize) -> usize {
     names(core).filter(|name| linux::is_abstract_bound(name)).count()
 }
 
+/// Whether the other threads of this process have only cores that exchanges have reserved.
+pub fn is_every_core_taken() -> bool {
+    let others = cores::of_thread(std::process::id());
+    others.is_some_and(|others| others.iter().all(|core| count(*core) > 0))
+}
+
 /// The cores that this thread may use and that an exchange has reserved.
 fn taken() -> Vec<usize> {
     cores::allowed().into_iter().filter(|core| count(*core) > 0).collect()

@@ -13,7 +13,7 @@ pub struct EnginePlacement {
     pub runs_inline: bool,
     /// No other thread of the process runs on these cores.
     pub is_exclusive: bool,
-    /// Another exchange has reserved one of these cores too.
+    /// Another exchange has reserved one of these cores too, or every core of the other threads.
     pub is_shared: bool,
 }
 

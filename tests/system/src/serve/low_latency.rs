@@ -134,6 +134,27 @@ fn a_second_exchange_takes_another_core_or_says_that_it_shares_one() {
 }
 
 #[test]
+fn two_exchanges_that_take_each_others_last_core_say_so() {
+    if !has_two_cores() {
+        return;
+    }
+    let cores = platform::cores::allowed();
+    let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let servers = [0, 1].map(|index| {
+        let core = cores[index].to_string();
+        let setting = Setting::quiet(folders[index].path(), "");
+        let server = setting.with(&["--low-latency", "--pin", &core]).start();
+        // As on a machine with two cores.
+        let other = cores[1 - index].to_string();
+        let main_thread = server.process.id().to_string();
+        let moved = Command::new("taskset").args(["-cp", &other, &main_thread]).output().unwrap();
+        assert!(moved.status.success());
+        server
+    });
+    assert_eq!(servers.each_ref().map(|server| engine(server)["isShared"].take()), [true, true]);
+}
+
+#[test]
 fn a_start_without_a_core_to_spare_or_in_a_cluster_says_why_it_fails() {
     let folder = tempfile::tempdir().unwrap();
     let core = platform::cores::allowed()[0].to_string();

@@ -26,7 +26,7 @@
       properties:
         isPinned: { type: boolean }
         isExclusive: { type: boolean, description: No other thread of this process runs on its cores }
-        isShared: { type: boolean, description: Another exchange has reserved its core too }
+        isShared: { type: boolean, description: "Another exchange has reserved its core too, or every other core" }
         cores: { type: array, items: { type: integer }, description: The cores that its thread may use }
         thread: { type: string }
         threadId: { type: integer }
