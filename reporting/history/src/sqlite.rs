@@ -27,7 +27,8 @@ pub(crate) const APPLICATION_ID: i32 = 0x4f43_5250;
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Of a new file. Larger pages take fewer system calls, but a small batch then writes more bytes.
 const PAGE_BYTES: u32 = 8_192;
-const CHECKPOINT_PAGES: u32 = 16_384;
+/// A checkpoint writes its pages at once, and a sync of the log waits behind them. So each large batch gets its own.
+const CHECKPOINT_PAGES: u32 = 2_048;
 /// The write-ahead log keeps up to this size. It covers a checkpoint and a large batch, because growing again is slow.
 const WAL_BYTES_MAX: u32 = 256 << 20;
 const CACHE_KIB: u32 = 64 << 10;
