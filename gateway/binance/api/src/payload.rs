@@ -28,7 +28,9 @@ fn push_without_signature<'a>(payload: &mut String, text: &'a str) -> Option<&'a
     let mut signature = None;
     let mut is_first = true;
     for parameter in text.split('&') {
-        if let Some((SIGNATURE, value)) = parameter.split_once('=') {
+        if let Some(value) =
+            parameter.strip_prefix(SIGNATURE).and_then(|rest| rest.strip_prefix('='))
+        {
             signature = signature.or(Some(value));
             continue;
         }
