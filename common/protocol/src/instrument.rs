@@ -240,7 +240,7 @@ part! {
 impl InstrumentDefinition {
     /// A stock's symbol is the name of its shares, unless a flag marks it.
     pub fn is_stock(&self) -> bool {
-        self.symbol.as_str() == self.base.as_str() || self.flags & flag::STOCK != 0
+        self.symbol.as_bytes() == self.base.as_bytes() || self.flags & flag::STOCK != 0
     }
 
     /// Everything allowed, nothing filtered: the base that tests and tools start from.

@@ -21,7 +21,7 @@ impl Accounts {
 
     /// Whether an event places or fills an order that does not count toward spot's order limits: one on a contract, or
     /// a buy-in.
-    #[inline]
+    #[inline(always)]
     pub fn is_exempt_from_order_limits(&self, event: &Event) -> bool {
         let (account, instrument, order) = match event {
             Event::OrderFilled(fill) => (fill.account, fill.instrument, fill.order),

@@ -34,7 +34,12 @@ impl ShortSales {
         self.debts.iter().filter(|((_, owed), _)| *owed == asset).map(|(_, debt)| *debt).sum()
     }
 
+    #[inline(always)]
     pub fn buy_in(&self, account: AccountId, stock: InstrumentId) -> Option<&BuyInSet> {
+        // Every order asks, and there is hardly ever one.
+        if self.buy_ins.is_empty() {
+            return None;
+        }
         self.buy_ins.get(&(account, stock))
     }
 
