@@ -171,8 +171,11 @@ fn flag_advice(error: &clap::Error, command: &str) -> Option<&'static str> {
         ("load", "--duration") => {
             Some("give the duration in seconds, as in `outcry load --seconds 10`")
         }
+        ("doctor" | "load", "--low-latency") => Some(
+            "leave --low-latency out here. It is a flag of the exchange, as in `outcry serve --demo --low-latency`",
+        ),
         (_, "--low-latency") => Some(
-            "--low-latency is a mode of an exchange that is no cluster: start that with `outcry serve --demo --low-latency`",
+            "only a single exchange has --low-latency, as in `outcry serve --demo --low-latency`",
         ),
         _ => None,
     }
