@@ -30,6 +30,25 @@ pub(crate) fn name(durability: Durability) -> &'static str {
     }
 }
 
+/// Makes a folder that is named after this process. It first removes those that an interrupted benchmark has left.
+fn folder_in(parent: &Path) -> io::Result<TempDir> {
+    const PREFIX: &str = "outcry-bench-";
+    let is_running = |id: u32| platform::process::start_time(id).is_some();
+    // Some systems do not tell.
+    if is_running(std::process::id()) {
+        for entry in std::fs::read_dir(parent)?.flatten() {
+            let name = entry.file_name();
+            let rest = name.to_str().and_then(|name| name.strip_prefix(PREFIX));
+            let owner = rest.and_then(|rest| rest.split_once('-')?.0.parse().ok());
+            if owner.is_some_and(|id| !is_running(id)) {
+                // It may be another user's.
+                let _ = std::fs::remove_dir_all(entry.path());
+            }
+        }
+    }
+    tempfile::Builder::new().prefix(&format!("{PREFIX}{}-", std::process::id())).tempdir_in(parent)
+}
+
 /// A node's folders for one round. They are removed on drop.
 pub(crate) struct Folders {
     pub(crate) data: TempDir,
@@ -39,12 +58,12 @@ pub(crate) struct Folders {
 impl Folders {
     /// In the folder for temporary files if no other is given.
     pub(crate) fn new(data: Option<&Path>) -> Result<Folders> {
-        let data = data.map_or_else(tempfile::tempdir, tempfile::tempdir_in)?;
-        let shared_memory = match Path::new(SHARED_MEMORY).is_dir() {
-            true => tempfile::tempdir_in(SHARED_MEMORY)?,
-            false => tempfile::tempdir()?,
-        };
-        Ok(Folders { data, shared_memory })
+        let temporary = std::env::temp_dir();
+        let shared_memory = Some(Path::new(SHARED_MEMORY)).filter(|folder| folder.is_dir());
+        Ok(Folders {
+            data: folder_in(data.unwrap_or(&temporary))?,
+            shared_memory: folder_in(shared_memory.unwrap_or(&temporary))?,
+        })
     }
 
     /// A new node.
