@@ -154,7 +154,12 @@ impl Demo {
         }
         let durability = if self.mode == Mode::InMemory { "memory" } else { "async" };
         let has_own_core = self.mode != Mode::Default;
-        if state["durability"] != durability || state["engine"]["isExclusive"] != has_own_core {
+        // Older releases do not say whether they poll.
+        let is_polling = state["isPolling"].as_bool().unwrap_or(has_own_core);
+        if state["durability"] != durability
+            || state["engine"]["isExclusive"] != has_own_core
+            || is_polling != has_own_core
+        {
             return Err(format!(
                 "the exchange has other settings, perhaps from OUTCRY_ variables: {state}"
             )

@@ -95,6 +95,9 @@ fn measure(
     arguments: &Arguments,
     [client_core, server_core]: [usize; 2],
 ) -> Result<Record> {
+    if [client_core, server_core].into_iter().any(|core| platform::reservations::count(core) > 0) {
+        return Err("an exchange with --low-latency is running: stop it".into());
+    }
     let Some(mode) = setup.mode else { return echo::measure(flow, client_core, server_core) };
     let demo = Demo::start(arguments.program.as_deref(), mode)?;
     let record = client::run(flow, &demo.market, demo.connect()?, client_core)?;
