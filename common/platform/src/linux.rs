@@ -4,7 +4,7 @@
 use std::ffi::{CStr, CString, OsStr};
 use std::io::{Read, Write};
 use std::net::UdpSocket;
-use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -230,18 +230,41 @@ pub(crate) fn is_abstract_bound(name: &str) -> bool {
 }
 
 /// Begins to write the changed pages among the first `length` bytes. It leaves their errors to the file's next sync.
-pub(crate) fn start_writeback(file: &fs::File, length: u64) -> io::Result<()> {
+pub(crate) fn start_writeback(file: BorrowedFd<'_>, length: u64) -> io::Result<()> {
     sync_file_range(file, length, libc::SYNC_FILE_RANGE_WRITE)
 }
 
 /// Writes the changed pages among the first `length` bytes, and waits for them.
-pub(crate) fn finish_writeback(file: &fs::File, length: u64) -> io::Result<()> {
+pub(crate) fn finish_writeback(file: BorrowedFd<'_>, length: u64) -> io::Result<()> {
     sync_file_range(file, length, libc::SYNC_FILE_RANGE_WRITE | libc::SYNC_FILE_RANGE_WAIT_AFTER)
 }
 
-fn sync_file_range(file: &fs::File, length: u64, flags: libc::c_uint) -> io::Result<()> {
+fn sync_file_range(file: BorrowedFd<'_>, length: u64, flags: libc::c_uint) -> io::Result<()> {
     // SAFETY: it takes no pointer.
     check(unsafe { libc::sync_file_range(file.as_raw_fd(), 0, length.cast_signed(), flags) })
+}
+
+/// `pwrite` with [`crate::writeback::pace`], as a function pointer without a signature.
+pub(crate) fn paced_pwrite() -> Option<unsafe extern "C" fn()> {
+    type Pwrite = unsafe extern "C" fn(i32, *const libc::c_void, usize, libc::off_t) -> isize;
+    unsafe extern "C" fn pwrite(
+        file: i32,
+        bytes: *const libc::c_void,
+        length: usize,
+        offset: libc::off_t,
+    ) -> isize {
+        // SAFETY: the caller passes the arguments of `pwrite`.
+        let written = unsafe { libc::pwrite(file, bytes, length, offset) };
+        let Ok(length) = u64::try_from(written) else { return written };
+        // SAFETY: the write has succeeded, so the descriptor is open.
+        let file = unsafe { BorrowedFd::borrow_raw(file) };
+        // The failed call has set `errno`.
+        crate::writeback::pace(file, length).map_or(-1, |()| written)
+    }
+    // SAFETY: all function pointers have one size, and the library gives this one its signature back.
+    let erased = unsafe { std::mem::transmute::<Pwrite, unsafe extern "C" fn()>(pwrite) };
+    // With 32 bits, the library may have been compiled with another `off_t`.
+    cfg!(target_pointer_width = "64").then_some(erased)
 }
 
 /// The sleeps of this thread end on time. The kernel would otherwise add up to 50 µs to each.

@@ -1,9 +1,8 @@
 //! The functions of `linux.rs` on other systems.
 
 use std::ffi::CStr;
-use std::fs::File;
 use std::io;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::sync::atomic::AtomicU32;
@@ -61,12 +60,16 @@ pub(crate) fn is_abstract_bound(_name: &str) -> bool {
     false
 }
 
-pub(crate) fn start_writeback(_file: &File, _length: u64) -> io::Result<()> {
+pub(crate) fn start_writeback(_file: BorrowedFd<'_>, _length: u64) -> io::Result<()> {
     unsupported()
 }
 
-pub(crate) fn finish_writeback(_file: &File, _length: u64) -> io::Result<()> {
+pub(crate) fn finish_writeback(_file: BorrowedFd<'_>, _length: u64) -> io::Result<()> {
     unsupported()
+}
+
+pub(crate) fn paced_pwrite() -> Option<unsafe extern "C" fn()> {
+    None
 }
 
 pub fn use_precise_sleeps() -> io::Result<()> {

@@ -22,8 +22,8 @@ use crate::save::{self, Progress};
 use crate::target::Target;
 
 /// A batch is written when it has this many rows. Each batch rewrites the last page of every account and symbol, so
-/// large ones cost less. But SQLite sends a batch to the disk at once, and a sync of the log waits behind it.
-const ROWS_MAX: usize = 100_000;
+/// large ones cost less.
+const ROWS_MAX: usize = 400_000;
 /// A batch is also written when it is this old, and the log has no further events.
 const BATCH_TIME: Duration = Duration::from_millis(500);
 /// A batch in which only time has passed is written when it is this old.

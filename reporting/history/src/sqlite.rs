@@ -5,6 +5,7 @@
 //! this process still writes to.
 
 mod inserter;
+mod paced_writes;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -27,8 +28,7 @@ pub(crate) const APPLICATION_ID: i32 = 0x4f43_5250;
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Of a new file. Larger pages take fewer system calls, but a small batch then writes more bytes.
 const PAGE_BYTES: u32 = 8_192;
-/// A checkpoint writes its pages at once, and a sync of the log waits behind them. So each large batch gets its own.
-const CHECKPOINT_PAGES: u32 = 2_048;
+const CHECKPOINT_PAGES: u32 = 16_384;
 /// The write-ahead log keeps up to this size. It covers a checkpoint and a large batch, because growing again is slow.
 const WAL_BYTES_MAX: u32 = 256 << 20;
 const CACHE_KIB: u32 = 64 << 10;
@@ -46,6 +46,7 @@ pub(crate) struct Sqlite {
 impl Sqlite {
     /// Opens or creates the file. Only its owner may read it.
     pub(crate) fn open(path: &Path) -> Result<Sqlite, Error> {
+        paced_writes::enable();
         let name = path.display().to_string();
         if let Err(error) = create_if_missing(path) {
             let cause = format!("cannot open it: {error}; make its folder and file writable");

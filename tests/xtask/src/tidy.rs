@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The modules that may use `unsafe`: those that access mapped memory as plain bytes, the two that prefetch cache
-/// lines, the calls of the operating system, and a test's allocator.
+/// lines, the calls of the operating system, a hook of SQLite, and a test's allocator.
 const UNSAFE_ALLOWED: &[&str] = &[
     "common/history-files/src/file.rs",
     "common/store/src/cache.rs",
@@ -24,6 +24,7 @@ const UNSAFE_ALLOWED: &[&str] = &[
     "engine/src/prefetch.rs",
     "gateway/accounts/src/prefetch.rs",
     "common/platform/",
+    "reporting/history/src/sqlite/paced_writes.rs",
     "tests/system/src/serve/low_latency/allocations.rs",
 ];
 /// The paths that may use what only one operating system has. `doctor` examines Linux, and the rest does not ship.

@@ -1,0 +1,45 @@
+//! Makes SQLite send its writes to the disk in small steps.
+//!
+//! A large batch or a checkpoint would otherwise send 100 MB at once, and a sync of the log would wait behind them.
+#![allow(unsafe_code)]
+
+use std::ptr;
+use std::sync::Once;
+
+use rusqlite::ffi;
+
+/// Replaces the call with which this process's SQLite writes. Call it before a database is opened for writing.
+pub(super) fn enable() {
+    static ENABLED: Once = Once::new();
+    let Some(pwrite) = platform::writeback::paced_pwrite() else { return };
+    // SAFETY: the default VFS lives as long as the process, and the replacement has the signature of both calls.
+    // SQLite reads these pointers only to write a file, which no thread does before `call_once` has returned.
+    ENABLED.call_once(|| unsafe {
+        let vfs = ffi::sqlite3_vfs_find(ptr::null());
+        let Some(replace) = vfs.as_ref().and_then(|vfs| vfs.xSetSystemCall) else { return };
+        for name in [c"pwrite", c"pwrite64"] {
+            replace(vfs, name.as_ptr(), Some(pwrite));
+        }
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use platform::writeback::{self, STEP_BYTES};
+
+    use crate::sqlite::Sqlite;
+
+    #[test]
+    fn a_large_transaction_reaches_the_disk_in_steps() {
+        if writeback::paced_pwrite().is_none() {
+            return test_support::skip("writeback", "it needs Linux");
+        }
+        let folder = tempfile::tempdir().unwrap();
+        let sqlite = Sqlite::open(&folder.path().join("report.db")).unwrap();
+        let create = format!("CREATE TABLE large AS SELECT randomblob({})", 5 * STEP_BYTES);
+        sqlite.connection.execute(&create, []).unwrap();
+        assert!(writeback::paced_steps() >= 5);
+        let check = sqlite.connection.query_row("PRAGMA integrity_check", [], |row| row.get(0));
+        assert_eq!(check, Ok("ok".to_owned()));
+    }
+}
