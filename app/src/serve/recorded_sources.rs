@@ -137,8 +137,8 @@ fn open_files(
     }
     let has_short_sales = args.account.short_sales || config.venue.has_short_seller();
     let plays_stocks = are_stocks || markets.hours.is_some();
-    if has_short_sales && plays_stocks {
-        // A commission in shares would leave a debt after a purchase that closes a short position.
+    if markets.hours.is_some() || (has_short_sales && are_stocks) {
+        // After a commission in shares, a purchase could not be sold again, and would not close a short position.
         config.venue.charges_in_quote.get_or_insert(true);
     }
     let define = |listings: &[Listing], config: &Config| {

@@ -80,6 +80,10 @@ def local(day, minute, zone):
     return datetime.combine(day, datetime.min.time(), ZoneInfo(zone)) + timedelta(minutes=minute)
 
 
+def noon_ms(day):
+    return int(local(day, 720, "America/New_York").timestamp() * 1000)
+
+
 WITH_HOLIDAY = [date(2024, 3, 25) + timedelta(days=number) for number in range(12) if number % 7 < 5]
 INDIAN_TIMES = [local(day, minute, "Asia/Kolkata") for day in WITH_HOLIDAY for minute in range(555, 930, 15)]
 OTHER_EXCHANGES = {
@@ -139,3 +143,12 @@ def test_a_run_of_generated_stocks_ends_at_to(binary):
     with backtest(binary, "generated", "--stocks", "--symbols", "ACME", "--to", "2025-01-03") as test:
         state = test.run("end")
     assert state["time"] == state["to"] == datetime(2025, 1, 3, tzinfo=UTC).timestamp() * 1000 - 1
+
+
+def test_hours_alone_take_the_commission_in_cash(binary, tmp_path):
+    path = write(tmp_path, [(day, 50) for day in DAYS])
+    with backtest(binary, path, "--hours", "America/New_York,09:30-16:00") as test:
+        test.run(noon_ms(DAYS[1]))
+        assert {fill["commissionAsset"] for fill in test.order("ACMEUSD", 10)["fills"]} == {"USD"}
+        assert test.order("ACMEUSD", -10)["status"] == "FILLED"
+        test.finish()
