@@ -7,7 +7,7 @@ from decimal import Decimal
 from zoneinfo import ZoneInfo
 
 import pytest
-from support.lockstep import backtest
+from support.lockstep import Rejected, backtest
 
 DAYS = [day for day in (date(2024, 3, 11) + timedelta(days=number) for number in range(12)) if day.weekday() < 5]
 FUNDS = ["--funds", "ACME=100,USD=1"]
@@ -152,3 +152,14 @@ def test_hours_alone_take_the_commission_in_cash(binary, tmp_path):
         assert {fill["commissionAsset"] for fill in test.order("ACMEUSD", 10)["fills"]} == {"USD"}
         assert test.order("ACMEUSD", -10)["status"] == "FILLED"
         test.finish()
+
+
+def test_a_rejected_sale_does_not_hide_why_the_purchase_was_rejected(binary, tmp_path):
+    with backtest(binary, write(tmp_path, [(day, 50) for day in DAYS]), "--stocks", "--funds", "USD=10000") as test:
+        test.run(noon_ms(DAYS[1]))
+        for quantity in [300, 301, -300]:
+            with pytest.raises(Rejected):
+                test.order("ACMEUSD", quantity)
+        [purchases, sale] = [warning for warning in test.finish()["warnings"] if "-2010" in warning]
+    assert "(2 times): the account lacks USD" in purchases
+    assert "(1 time): the account lacks shares" in sale
