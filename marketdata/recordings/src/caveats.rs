@@ -4,6 +4,7 @@ use cli_support::escaped::Escaped;
 use feed::adapter::{GENERATED_A, GENERATED_B};
 use feed::update::{Change, Listing, MarketUpdate};
 use protocol::DAY_NS;
+use protocol::date::{day_text, weekday};
 
 use crate::interval::Interval;
 use crate::sessions::{DAILY_NS_MIN, Sessions};
@@ -59,7 +60,11 @@ pub(crate) fn off_grid(
     updates.take(CHECKED_MAX).find_map(|update| {
         let Some(Change::Candle(candle)) = update.changes.last() else { return None };
         let listing = &listings[update.listing];
-        let is_stock = sessions.get(update.listing).is_some_and(Option::is_some);
+        let sessions = sessions.get(update.listing).and_then(Option::as_ref);
+        if let Some(caveat) = sessions.and_then(|sessions| late_week(listing, sessions, &update)) {
+            return Some(caveat);
+        }
+        let is_stock = sessions.is_some();
         let length_ns = if is_stock { listing.candle_ns } else { candle.until.0.saturating_sub(update.time.0) };
         let interval = Interval::of_length(length_ns);
         let is_on_grid = if is_stock {
@@ -86,4 +91,30 @@ pub(crate) fn off_grid(
             shown(update.time.0)
         ))
     })
+}
+
+/// Warns of a stock's weekly candle that is played from a later day than the first trading day of its week.
+fn late_week(listing: &Listing, sessions: &Sessions, update: &MarketUpdate) -> Option<String> {
+    const SUNDAY: u64 = 6;
+    if (listing.candle_ns + DAY_NS / 2) / DAY_NS != 7 {
+        return None;
+    }
+    let date = sessions.calendar.local_date(update.time);
+    let weekday = weekday(date.into());
+    let mut earlier_dates = date.saturating_sub(weekday as u32)..date;
+    if !earlier_dates.any(|earlier| sessions.calendar.trading_day(earlier).is_some()) {
+        return None;
+    }
+    // A market that trades on Sundays begins its week then, so its dates are right.
+    let advice = if weekday == SUNDAY {
+        "Use daily candles."
+    } else {
+        "Date each candle by the first day of its week."
+    };
+    Some(format!(
+        "{} has a weekly candle that is played from {}, but weekly klines begin on Monday. They then mix two \
+         candles, and have generated prices. {advice}",
+        Escaped(&listing.symbol),
+        day_text(date.into())
+    ))
 }

@@ -163,3 +163,11 @@ def test_a_rejected_sale_does_not_hide_why_the_purchase_was_rejected(binary, tmp
         [purchases, sale] = [warning for warning in test.finish()["warnings"] if "-2010" in warning]
     assert "(2 times): the account lacks USD" in purchases
     assert "(1 time): the account lacks shares" in sale
+
+
+@pytest.mark.parametrize("weekday, is_late", [(0, False), (2, True), (4, True)])
+def test_weekly_candles_that_do_not_begin_their_week_get_a_warning(binary, tmp_path, weekday, is_late):
+    # Three of these Mondays are holidays.
+    rows = [(date(2024, 1, 1) + timedelta(days=weekday, weeks=number), 50) for number in range(12)]
+    _, warnings = hold(binary, write(tmp_path, rows), "--stocks", *FUNDS)
+    assert ("Date each candle by the first day of its week" in warnings) == is_late
