@@ -15,6 +15,8 @@ use crate::{Outcome, Revaluation};
 
 /// The most warnings of each importance. One more line counts the rest.
 const WARNINGS_MAX: usize = 5;
+pub(crate) const UNKNOWN_ACTIONS: &str = "A converted file names no dividends or splits. The profit includes them only \
+                                          if its prices are adjusted, as by `market convert --adjust`.";
 
 /// The market of a run.
 pub struct Played<'a> {
@@ -111,6 +113,14 @@ pub fn review(played: &Played<'_>, outcome: &Outcome) -> Review {
                 "There are {more} more such faults in the data: `outcry market info` lists them."
             ));
         }
+    }
+    let may_miss_actions = |(listing, symbol): (usize, &Symbol<'_>)| {
+        let is_stock = symbol.sessions.is_some() || symbol.definition.is_stock();
+        let had_position = !symbol.fills.is_empty() || !symbol.deposited.is_zero();
+        is_stock && had_position && played.recording.may_hide_actions(listing)
+    };
+    if symbols.iter().enumerate().any(may_miss_actions) {
+        review.warnings.push(UNKNOWN_ACTIONS.to_owned());
     }
     review.warnings.splice(..0, missed_actions(&symbols, outcome));
     review

@@ -50,8 +50,9 @@ pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result
 
 /// `snapshots` has the number of books in the tables, whose listings are the first.
 fn print(recording: &Recording, snapshots: &[u64], out: &mut dyn Write) -> Result<()> {
-    let mut notes = recording.caveats().into_iter().chain(recording.unadjusted_note());
-    notes.try_for_each(|line| writeln!(out, "note: {line}"))?;
+    let caveats = recording.caveats();
+    let unadjusted = recording.unadjusted_note().filter(|note| !caveats.contains(note));
+    caveats.iter().chain(&unadjusted).try_for_each(|line| writeln!(out, "note: {line}"))?;
     let mut tallies = vec![Tally::default(); recording.listings().len()];
     let mut progress = Progress::new("playing", true);
     let played = recording.recorded_updates()?.zip(1..).try_for_each(|(update, count)| {

@@ -39,6 +39,11 @@ pub(crate) trait Part: Send + Sync {
         false
     }
 
+    /// Whether it is in the compact format, which has no dividends or splits.
+    fn is_converted(&self) -> bool {
+        false
+    }
+
     /// Returns the updates. Of those before `from`, only enough to rebuild the books at that time are needed.
     fn updates(self: Arc<Self>, from: u64) -> Result<UpdateIterator>;
 }

@@ -199,8 +199,28 @@ impl Recording {
         actions
     }
 
-    /// A note about the symbols that have such actions, if there are any.
+    /// Whether the listing may have such actions that are unknown, and no caveat says so.
+    pub fn may_hide_actions(&self, listing: usize) -> bool {
+        let mut converted = self.parts.iter().filter(|named| named.part.is_converted());
+        !self.is_adjusted && converted.any(|named| named.listing_indices.contains(&Some(listing)))
+    }
+
+    /// The warning that `--adjust` has met a converted file. The file does not say whether it was adjusted before.
+    fn converted_caveat(&self) -> Option<String> {
+        let converted =
+            self.parts.iter().find(|named| self.is_adjusted && named.part.is_converted())?;
+        Some(format!(
+            "--adjust finds nothing in {}, because converted files hold no dividends or splits. Unless it was \
+             converted with --adjust, convert the originals with --adjust, or play those.",
+            converted.name
+        ))
+    }
+
+    /// A note about the symbols that have such actions, or about a file in which `--adjust` cannot find them.
     pub fn unadjusted_note(&self) -> Option<String> {
+        if self.is_adjusted {
+            return self.converted_caveat();
+        }
         let mut raw =
             (0..self.listings.len()).filter(|listing| !self.corporate_actions(*listing).is_empty());
         let first = Escaped(&self.listings[raw.next()?].symbol);
@@ -383,7 +403,7 @@ impl Recording {
             all.push(actions);
         }
         self.is_adjusted = options.adjusts;
-        if options.adjusts && all.iter().all(Vec::is_empty) {
+        if options.adjusts && all.iter().all(Vec::is_empty) && self.converted_caveat().is_none() {
             findings.notes.push(NOTHING_TO_ADJUST.to_owned());
             self.warnings.push(NOTHING_TO_ADJUST.to_owned());
         }
@@ -488,6 +508,7 @@ impl Recording {
         recording.check_grid()?;
         recording.caveats = caveats::of(&recording.listings);
         recording.caveats.extend_from_slice(&findings.caveats);
+        recording.caveats.extend(recording.converted_caveat());
         let contracts = options.is_futures.then(|| Arc::new(contracts));
         Ok(Recording { start: first?.time, contracts, ..recording })
     }

@@ -1,7 +1,9 @@
 """What a backtest of stocks says about dividends, splits, other exchanges and the end of the data."""
 
+import json
 import re
 import shlex
+import subprocess
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from zoneinfo import ZoneInfo
@@ -171,3 +173,25 @@ def test_weekly_candles_that_do_not_begin_their_week_get_a_warning(binary, tmp_p
     rows = [(date(2024, 1, 1) + timedelta(days=weekday, weeks=number), 50) for number in range(12)]
     _, warnings = hold(binary, write(tmp_path, rows), "--stocks", *FUNDS)
     assert ("Date each candle by the first day of its week" in warnings) == is_late
+
+
+def test_a_converted_file_does_not_pass_for_one_without_dividends(binary, tmp_path):
+    original = write(tmp_path, around((50, 0), (48, 2), (48, 0)), "dividend")
+    converted = tmp_path / "acme.market"
+    subprocess.run([binary, "market", "convert", original, "--out", converted], check=True)
+    advice = "convert the originals with --adjust"
+    assert advice in hold(binary, converted, "--stocks", "--adjust", *FUNDS)[1]
+    assert "names no dividends" in hold(binary, converted, "--stocks", *FUNDS)[1]
+    assert "dividends" not in hold(binary, converted, "--stocks")[1]
+    info = subprocess.check_output([binary, "market", "info", converted, "--adjust"], text=True)
+    assert info.count(advice) == 1
+    assert "show nothing" not in info
+
+    # A comparison converts its files again.
+    for path in [converted, original]:
+        report = tmp_path / f"{path.name}.json"
+        flags = ["--stocks", "--adjust", *FUNDS, "--lockstep", "--seeds", "2", "--json", report]
+        subprocess.run([binary, "backtest", path, *flags, "--", "true"], cwd=tmp_path, check=False)
+        warnings = " ".join(json.loads(report.read_text())["runs"][0]["warnings"])
+        assert "no fills" in warnings
+        assert ("converted" in warnings) == (path == converted)

@@ -15,6 +15,7 @@ use serde_json::{Map, Value, json};
 use crate::html::charts::{closed_spans, equity_curve};
 use crate::json;
 use crate::outcome::Outcome;
+use crate::review::UNKNOWN_ACTIONS;
 
 const RUNS_MAX: usize = 10_000;
 /// The field of a [`RunResult`] that only the page and the title use. The JSON report leaves it out.
@@ -115,7 +116,9 @@ pub struct RunResult(pub Value);
 impl RunResult {
     pub fn of(outcome: &Outcome) -> RunResult {
         let mut json = json::run(outcome);
-        json["warnings"] = outcome.all_warnings().chain(outcome.summary.caveats()).collect();
+        let warnings = outcome.all_warnings().chain(outcome.summary.caveats());
+        // A comparison converts the files itself, so its runs cannot tell whether the user's were converted.
+        json["warnings"] = warnings.filter(|warning| *warning != UNKNOWN_ACTIONS).collect();
         json["total"] = json::total(outcome);
         json["hasImpossibleData"] = (!outcome.leading_warnings.is_empty()).into();
         json[SHOWN] = json!({

@@ -81,6 +81,10 @@ impl Part for CompactFile {
         &self.listings
     }
 
+    fn is_converted(&self) -> bool {
+        true
+    }
+
     fn end(&self) -> Option<u64> {
         let headers = iter::successors(self.header(self.first_updates), |it| self.header(it.next));
         headers.last().filter(|header| header.kind == END).map(|header| header.time)
