@@ -91,7 +91,7 @@ pub(crate) fn find(mut days: Vec<Day>) -> Vec<CorporateAction> {
     let mut price_factor = ONE;
     let mut volume_factor = ONE;
     let mut actions = Vec::new();
-    for [before, day] in days.array_windows().rev() {
+    for (index, [before, day]) in days.array_windows().enumerate().rev() {
         let step = before
             .adjustment()
             .zip(day.adjustment())
@@ -124,6 +124,9 @@ pub(crate) fn find(mut days: Vec<Day>) -> Vec<CorporateAction> {
         };
         volume_factor = times(volume_factor, shares);
         let of_split = times(day.open.into(), shares).cast_signed() - i128::from(day.open);
+        // It stays in the list with its factors, so that the adjusted prices follow the adjusted close.
+        let is_counted = inferred.is_some() && is_late_step(&days[..=index], dividend, noise);
+        let dividend = if is_counted { 0 } else { dividend };
         actions.push(CorporateAction {
             time: Stamp(day.first),
             dividend: Amount(dividend),
@@ -136,6 +139,17 @@ pub(crate) fn find(mut days: Vec<Day>) -> Vec<CorporateAction> {
     }
     actions.reverse();
     actions
+}
+
+/// Whether a step of the adjusted close after these days, which is worth `inferred`, is the dividend of the last of
+/// them. In weekly files of yfinance, it comes one row late.
+fn is_late_step(days: &[Day], inferred: i128, noise: u128) -> bool {
+    let [.., before, paying] = days else { return false };
+    let Some((earlier, own)) = before.adjustment().zip(paying.adjustment()) else { return false };
+    // After another dividend, a step in the paying row may be the late one of that.
+    let has_own_step = quotient(earlier, own).abs_diff(ONE) > noise && before.dividend == 0;
+    let dividend = i128::from(paying.dividend);
+    !has_own_step && dividend < 2 * inferred && inferred < 2 * dividend
 }
 
 /// The day's split, if the price has changed by about its ratio. `step` is that change by the adjusted close.

@@ -186,6 +186,7 @@ impl Recording {
     pub fn corporate_actions(&self, listing: usize) -> Vec<CorporateAction> {
         let found = self.actions.get(listing).filter(|_| !self.is_adjusted);
         let mut actions = found.cloned().unwrap_or_default();
+        actions.retain(|action| !action.dividend.is_zero() || action.split.is_some());
         if let Some(mut sessions) = self.sessions(listing).cloned() {
             let length_ns = self.listings[listing].candle_ns.saturating_sub(MILLISECOND_NS);
             for action in &mut actions {

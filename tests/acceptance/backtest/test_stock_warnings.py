@@ -195,3 +195,14 @@ def test_a_converted_file_does_not_pass_for_one_without_dividends(binary, tmp_pa
         warnings = " ".join(json.loads(report.read_text())["runs"][0]["warnings"])
         assert "no fills" in warnings
         assert ("converted" in warnings) == (path == converted)
+
+
+@pytest.mark.parametrize(
+    "adjusted, missing", [((48, 46.08, 48), "200.00"), ((24, 23.04, 48), "2,696.00"), ((46, 46, 48), "400.00")]
+)
+def test_a_dividend_counts_once_if_the_adjusted_close_steps_a_row_late(binary, tmp_path, adjusted, missing):
+    """A step of another size, or a second step, is another action."""
+    before, on, after = adjusted
+    cells = [(50, before, 0, 0)] * 5 + [(48, on, 2, 0)] + [(48, after, 0, 0)] * 4
+    path = write(tmp_path, [(DAYS[0] + timedelta(weeks=number), *row) for number, row in enumerate(cells)], YAHOO)
+    assert f"lacks {missing} USD" in hold(binary, path, "--stocks", *FUNDS)[1]
