@@ -42,11 +42,13 @@ pub fn usual_schedule(config: &Config) -> Result<Schedule> {
 
 /// Plays the listings that have a calendar inside its sessions. `defined` has the instrument of each listing. Those
 /// that the configuration lacks get `usual`, if their data fits it. Returns the schedule that each has got in that way.
+/// With `has_own_hours`, `usual` comes from `--hours`.
 pub fn fit_to_sessions(
     recording: &mut Recording,
     defined: &[Instrument],
     config: &mut Config,
     mut usual: Option<Schedule>,
+    has_own_hours: bool,
 ) -> Result<Vec<Option<Schedule>>> {
     cover_year(&mut config.venue.instruments, recording.start());
     let configured = Vec::from_iter(defined.iter().map(|own| {
@@ -82,7 +84,8 @@ pub fn fit_to_sessions(
     let mut fits = recording.fit(&calendars)?;
     let has_local_times = recording.has_local_times();
     let mut caveats = Vec::new();
-    let of_usual = Stocks::of(&fits, |index| added[index].is_some(), has_local_times);
+    let origin = if has_own_hours { Origin::Hours } else { Origin::Stocks };
+    let of_usual = Stocks::of(&fits, |index| added[index].is_some(), has_local_times, origin);
     if let Some(caveat) = of_usual.misfit() {
         caveats.push(caveat);
         for (fit, schedule) in fits.iter_mut().zip(&mut added) {
@@ -91,8 +94,9 @@ pub fn fit_to_sessions(
     } else {
         caveats.extend(of_usual.caveats());
     }
-    let of_configured = Stocks::of(&fits, |index| added[index].is_none(), has_local_times);
-    caveats.extend(Stocks { are_configured: true, ..of_configured }.caveats());
+    let of_configured =
+        Stocks::of(&fits, |index| added[index].is_none(), has_local_times, Origin::Configuration);
+    caveats.extend(of_configured.caveats());
     if fits.iter().any(Option::is_some) {
         ensure!(
             fits.iter().any(|fit| fit.as_ref().is_none_or(|fit| fit.inside > 0)),
@@ -105,12 +109,20 @@ pub fn fit_to_sessions(
     Ok(added)
 }
 
+/// Where a calendar comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    Stocks,
+    Hours,
+    /// `--hours` does not replace it.
+    Configuration,
+}
+
 /// Stocks that share their warnings.
 struct Stocks<'a> {
     fits: Vec<&'a SessionFit>,
     has_local_times: bool,
-    /// Their calendars are those of the configuration, which `--hours` does not replace.
-    are_configured: bool,
+    origin: Origin,
 }
 
 impl<'a> Stocks<'a> {
@@ -118,10 +130,11 @@ impl<'a> Stocks<'a> {
         fits: &'a [Option<SessionFit>],
         is_chosen: impl Fn(usize) -> bool,
         has_local_times: bool,
+        origin: Origin,
     ) -> Stocks<'a> {
         let chosen = fits.iter().enumerate().filter(|(index, _)| is_chosen(*index));
         let fits = chosen.filter_map(|(_, fit)| fit.as_ref()).collect();
-        Stocks { fits, has_local_times, are_configured: false }
+        Stocks { fits, has_local_times, origin }
     }
 
     /// The share of all data that `part` counts, rounded up.
@@ -191,9 +204,10 @@ impl<'a> Stocks<'a> {
         let calendar = &worst.sessions.calendar;
         let own_zone = if calendar.zone.is_empty() { "UTC" } else { calendar.zone.as_str() };
         let own_percent = fit_percent(calendar, &worst.sample);
+        let needs_hours = is_other_exchange && self.origin == Origin::Stocks;
         let suggestion = suggest(&worst.sample, self.has_local_times)
-            .filter(|suggestion| is_other_exchange || suggestion.percent > own_percent);
-        if let Some(suggestion) = suggestion.filter(|_| !self.are_configured) {
+            .filter(|suggestion| needs_hours || suggestion.percent > own_percent);
+        if let Some(suggestion) = suggestion.filter(|_| self.origin != Origin::Configuration) {
             let hours = suggestion.hours;
             let zone = hours.split(',').next().unwrap_or_default();
             return if !suggestion.needs_timezone {
@@ -210,11 +224,20 @@ impl<'a> Stocks<'a> {
                 " If the times are local, name their zone, as in `--timezone {own_zone}`."
             );
         }
-        if is_other_exchange && self.are_configured {
-            step += " Check the calendar in the configuration.";
-        } else if is_other_exchange {
-            step += " For another exchange, give its zone and hours, as in `--hours Europe/Berlin,09:00-17:30`. These have no holidays.";
+        if !is_other_exchange {
+            return step;
         }
-        step
+        step + match self.origin {
+            Origin::Stocks => {
+                " For another exchange, give its zone and hours, as in `--hours Europe/Berlin,09:00-17:30`. These have no holidays."
+            }
+            Origin::Hours if worst.closed_days.is_empty() => {
+                " Check the zone and the sessions of --hours."
+            }
+            Origin::Hours => {
+                " --hours trades from Monday to Friday. For other days, give the symbol a calendar in the configuration: see `outcry docs reference/configuration`."
+            }
+            Origin::Configuration => " Check the calendar in the configuration.",
+        }
     }
 }

@@ -155,7 +155,14 @@ fn open_files(
             None => are_stocks.then(|| recorded_stocks::usual_schedule(config)).transpose()?,
         };
         let defined = define(recording.listings(), config)?;
-        schedules = recorded_stocks::fit_to_sessions(&mut recording, &defined, config, usual)?;
+        let has_own_hours = markets.hours.is_some();
+        schedules = recorded_stocks::fit_to_sessions(
+            &mut recording,
+            &defined,
+            config,
+            usual,
+            has_own_hours,
+        )?;
     } else if plays_stocks {
         let caveat = "The recording is shifted in time, so its stocks have no trading hours and no auctions.";
         recording.add_caveat(caveat.to_owned());

@@ -183,8 +183,10 @@ fn missed_actions(symbols: &[Symbol<'_>], outcome: &Outcome) -> Vec<String> {
             names.push(format!("and {more} more"));
         }
         let size = rounded(sum.abs(), 2);
-        let missing = if !is_short {
-            format!("lacks {} {quote} from dividends and splits while the bot held shares", rounded(sum, 2))
+        let missing = if !is_short && sum < Amount::ZERO {
+            format!("is too high by {size} {quote}, because the bot held shares across dividends and splits")
+        } else if !is_short {
+            format!("lacks {size} {quote} from dividends and splits while the bot held shares")
         } else if sum < Amount::ZERO {
             format!("is too low by {size} {quote}, because the bot was short across dividends and splits")
         } else {

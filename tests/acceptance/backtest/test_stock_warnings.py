@@ -51,7 +51,7 @@ def test_what_a_holder_misses_is_named_and_adjust_includes_it(binary, tmp_path, 
     path = write(tmp_path, rows, columns)
     profit, warnings = hold(binary, path, "--stocks", *FUNDS)
     assert profit == -Decimal(missing.replace(",", ""))
-    assert f"lacks {missing} USD" in warnings
+    assert (f"too high by {missing[1:]} USD" if missing.startswith("-") else f"lacks {missing} USD") in warnings
     assert str(DAYS[5]) in warnings
     assert ("not real" in warnings) == missing.startswith("-")
 
@@ -59,7 +59,7 @@ def test_what_a_holder_misses_is_named_and_adjust_includes_it(binary, tmp_path, 
     assert profit == 0
     assert "split" not in warnings
     for flags in [["--from", str(DAYS[5]), *FUNDS], ["--to", str(DAYS[5]), *FUNDS], []]:
-        assert "lacks" not in hold(binary, path, "--stocks", *flags)[1]
+        assert "The profit" not in hold(binary, path, "--stocks", *flags)[1]
 
 
 @pytest.mark.parametrize(
@@ -206,3 +206,26 @@ def test_a_dividend_counts_once_if_the_adjusted_close_steps_a_row_late(binary, t
     cells = [(50, before, 0, 0)] * 5 + [(48, on, 2, 0)] + [(48, after, 0, 0)] * 4
     path = write(tmp_path, [(DAYS[0] + timedelta(weeks=number), *row) for number, row in enumerate(cells)], YAHOO)
     assert f"lacks {missing} USD" in hold(binary, path, "--stocks", *FUNDS)[1]
+
+
+def test_a_market_that_trades_on_sundays_is_pointed_to_a_calendar(binary, tmp_path):
+    path = write(tmp_path, [(local(day - timedelta(days=1), 0, "Asia/Jerusalem"), 50) for day in DAYS])
+    flags = ["--hours", "Asia/Jerusalem,10:00-17:25", *FUNDS]
+    _, warnings = hold(binary, path, *flags)
+    assert "a calendar in the configuration" in warnings
+    assert "`--hours" not in warnings
+
+    config = tmp_path / "exchange.toml"
+    config.write_text("""
+        [[instrument]]
+        symbol = "ACMEUSD"
+        base = "ACME"
+        quote = "USD"
+        [instrument.calendar]
+        time_zone = "Asia/Jerusalem"
+        entries = [
+            { days = "sun,mon-thu", time = "10:00", status = "TRADING" },
+            { days = "sun,mon-thu", time = "17:25", status = "CLOSED" },
+        ]
+    """)
+    assert "left out" not in hold(binary, path, *flags, "--config", config)[1]
