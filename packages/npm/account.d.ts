@@ -81,7 +81,7 @@ export declare class Account {
      */
     _direct(method: string, path: string, parameters?: {}): Promise<any>;
     /**
-     * Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME.
+     * Also takes the name of a stock's shares, and the spelling of ccxt: LTC/USDT, LTC/USDT:USDT or ACME/USD.
      * @param {string} symbol
      */
     _storedName(symbol: string): Promise<string>;

@@ -119,12 +119,15 @@ export class Account {
   }
 
   /**
-   * Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME.
+   * Also takes the name of a stock's shares, and the spelling of ccxt: LTC/USDT, LTC/USDT:USDT or ACME/USD.
    * @param {string} symbol
    */
   async _storedName(symbol) {
     if (symbol.includes(':')) return this._contract(symbol);
-    return symbol.includes('/') ? ((await this.#stock(symbol))?.symbol ?? apiSymbol(symbol)) : symbol;
+    if ((await this.server._instruments()).some((known) => known.symbol === symbol)) return symbol;
+    const stock = await this.#stock(symbol);
+    if (stock) return stock.symbol;
+    return symbol.includes('/') ? apiSymbol(symbol) : symbol;
   }
 
   /**
@@ -245,7 +248,8 @@ export class Account {
    * @param {string} asset
    */
   async debt(asset) {
-    return (await this.debts())[await this._storedName(asset)] ?? decimal(0n);
+    const stock = await this.#stock(asset);
+    return (await this.debts())[stock?.baseAsset ?? asset] ?? decimal(0n);
   }
 
   /**

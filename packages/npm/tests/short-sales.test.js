@@ -141,12 +141,17 @@ testWith({ ...OPTIONS, market: 'generated' })('generated stocks can be sold shor
   expect(await quantity(exchange)).toBe(-10);
 });
 
-test('a recorded stock is lent only with the option', async () => {
+function recording() {
   const folder = mkdtempSync(join(tmpdir(), 'outcry-recording-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const market = join(folder, 'ACME.csv');
   const days = [4, 5, 6, 7, 8].map((day) => `2024-03-0${day},100,102,99,101,100000`);
   writeFileSync(market, ['Date,Open,High,Low,Close,Volume', ...days].join('\n'));
+  return market;
+}
+
+test('a recorded stock is lent only with the option', async () => {
+  const market = recording();
   const usual = await start({ stocks: true, market });
   await expect(usual.account(undefined, { shortSales: true })).rejects.toThrow('shortSales: true');
 
@@ -154,4 +159,18 @@ test('a recorded stock is lent only with the option', async () => {
   await exchange.clock.run('49h');
   await exchange.order('ACME/USD', 'SELL', 95, 10);
   expect((await exchange.position('ACME')).quantity).toBe('-10.00000000');
+});
+
+test.for(['ACME', 'ACME/USD', 'ACMEUSD'])('calls take the name %s of a recorded stock', async (name) => {
+  const server = await start({ ...OPTIONS, market: recording() });
+  const exchange = await server.exchange();
+  await exchange.clock.run('49h');
+  await exchange.order(name, 'SELL', 95, 10);
+  expect([await exchange.debt(name), (await exchange.fills(name)).length]).toEqual(['10.00000000', 1]);
+  expect(await exchange.price(name)).toBe(await exchange.price('ACMEUSD'));
+  await exchange.setLending(name, { borrowable: 50 });
+  expect(Number((await server.admin('GET', 'instruments/ACMEUSD/lending')).borrowable)).toBe(50);
+  await exchange.recall(name, 4);
+  await exchange.clock.run('1h');
+  expect(await exchange.debt(name)).toBe('6.00000000');
 });

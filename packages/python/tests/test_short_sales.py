@@ -139,13 +139,31 @@ def test_generated_stocks_can_be_sold_short(exchange):
     assert exchange.position("STK001")["quantity"] == -10
 
 
-def test_a_recorded_stock_is_lent_only_with_the_option(tmp_path):
-    file = tmp_path / "ACME.csv"
+@pytest.fixture
+def file(tmp_path):
     days = [f"2024-03-0{day},100,102,99,101,100000" for day in range(4, 9)]
-    file.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *days]))
+    (tmp_path / "ACME.csv").write_text("\n".join(["Date,Open,High,Low,Close,Volume", *days]))
+    return tmp_path / "ACME.csv"
+
+
+def test_a_recorded_stock_is_lent_only_with_the_option(file):
     with Server(stocks=True, market=file) as server, pytest.raises(ValueError, match="short_sales=True"):
         server.account(short_sales=True)
     with Server(stocks=True, short_sales=True, market=file) as server, server.exchange() as exchange:
         exchange.clock.run("49h")
         exchange.order("ACME/USD", "SELL", 95, 10)
         assert exchange.position("ACME")["quantity"] == -10
+
+
+@pytest.mark.parametrize("name", ["ACME", "ACME/USD", "ACMEUSD"])
+def test_calls_take_each_name_of_a_recorded_stock(file, name):
+    with Server(stocks=True, short_sales=True, market=file) as server, server.exchange() as exchange:
+        exchange.clock.run("49h")
+        exchange.order(name, "SELL", 95, 10)
+        assert (exchange.debt(name), len(exchange.fills(name))) == (10, 1)
+        assert 99 <= exchange.price(name) <= 102
+        exchange.set_lending(name, borrowable=50)
+        assert Decimal(server.admin("GET", "instruments/ACMEUSD/lending")["borrowable"]) == 50
+        exchange.recall(name, 4)
+        exchange.clock.run("1h")
+        assert exchange.debt(name) == 6

@@ -93,13 +93,14 @@ class Account:
         return f"/fapi/v1/{_FUTURES_PATHS.get(path, path)}", {**parameters, "symbol": contract["apiSymbol"]}
 
     def _stored_name(self, symbol: str) -> str:
-        """Also takes the spelling of ccxt: LTC/USDT, LTC/USDT:USDT for the contract, or ACME/USD for the stock ACME."""
+        """Also takes the name of a stock's shares, and the spelling of ccxt: LTC/USDT, LTC/USDT:USDT or ACME/USD."""
         if ":" in symbol:
             return self._contract(symbol)
-        if "/" not in symbol:
+        if any(known["symbol"] == symbol for known in self.server._instruments()):
             return symbol
-        stock = self._stock(symbol)
-        return stock.symbol if stock else api_symbol(symbol)
+        if stock := self._stock(symbol):
+            return stock.symbol
+        return api_symbol(symbol) if "/" in symbol else symbol
 
     def _stock(self, name: str) -> Stock | None:
         """Finds a stock by its symbol, the name of its shares, or the spelling of ccxt."""
@@ -172,7 +173,8 @@ class Account:
 
     def debt(self, asset: str) -> Decimal:
         """The borrowed amount of an asset. It includes the shares that open sell orders have borrowed."""
-        return self.debts().get(self._stored_name(asset), Decimal(0))
+        stock = self._stock(asset)
+        return self.debts().get(stock.shares if stock else asset, Decimal(0))
 
     def position(self, symbol: str, side: str | None = None) -> dict[str, Any] | None:
         """The open position in a contract or a stock, or None. Amounts are `Decimal`, and a short quantity is negative.
