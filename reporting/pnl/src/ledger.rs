@@ -38,7 +38,7 @@ pub(crate) enum Shorting {
     Never,
     /// The account borrows what it lacks.
     BeyondBalance,
-    /// For a sale with a short mark: deposited shares stand for borrowed ones.
+    /// For a sale with a short mark, if the account cannot borrow: deposited shares stand for borrowed ones.
     BeyondPurchases,
 }
 

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use crate::futures::{FuturesSummary, TrackedPosition};
 use crate::history::History;
+use crate::ledger::Lot;
 use crate::math::{Ratio, UNIT, mul_div};
 use crate::prices::Pair;
 use crate::short_sales::ShortSalesSummary;
@@ -193,9 +194,15 @@ impl Tracker {
     }
 
     fn of_symbol(&self, instrument: InstrumentId, totals: &Totals) -> Option<SymbolSummary> {
-        let Pair { symbol, base, .. } = self.prices.pairs.get(&instrument)?;
+        let Pair { symbol, base, is_stock, .. } = self.prices.pairs.get(&instrument)?;
         let holding = self.holdings.get(base).filter(|it| it.shown_under == Some(instrument));
         let (lot, sign) = match holding {
+            // A short seller's position is its balance less its debt, so deposited shares count too.
+            Some(holding) if *is_stock && self.may_borrow() => {
+                let sign = if holding.quantity() < 0 { -1 } else { 1 };
+                let quantity = sign * holding.quantity();
+                (Lot { quantity, cost: sign * holding.cost(), fees: 0 }, sign)
+            }
             Some(holding) if holding.is_short() => (holding.short, -1),
             _ => (holding.map(|holding| holding.bought).unwrap_or_default(), 1),
         };

@@ -230,7 +230,7 @@ fn short_positions_have_their_profit_and_close_as_trades() {
         // A deposit repays the loan.
         (
             "sell 30 ACME 50 0 USDT; price ACME 40; deposit 40 ACME",
-            json!({"realized": "300", "transfers": "1600", "return": "0.3", "symbols/0/position": "0"}),
+            json!({"realized": "300", "transfers": "1600", "return": "0.3", "symbols/0/position": "10"}),
         ),
         // A debt that is set counts from the price of that moment.
         (

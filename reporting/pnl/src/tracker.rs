@@ -174,6 +174,10 @@ impl Tracker {
         }
     }
 
+    pub fn may_borrow(&self) -> bool {
+        self.short_sales.is_some()
+    }
+
     /// Whether the figures cover this symbol.
     pub fn covers(&self, id: InstrumentId) -> bool {
         self.wallet_of(id) == self.wallet.as_ref().map(|it| it.asset)
@@ -415,7 +419,7 @@ impl Tracker {
     }
 
     fn shorting(&self) -> Shorting {
-        if self.short_sales.is_some() { Shorting::BeyondBalance } else { Shorting::Never }
+        if self.may_borrow() { Shorting::BeyondBalance } else { Shorting::Never }
     }
 
     /// Removes a quantity that is worth `value`, and owes what is lacking. Returns the profit that this realizes.
@@ -544,7 +548,9 @@ impl Tracker {
         value: i128,
         is_sale: bool,
     ) -> Totals {
+        // An account that may borrow is short by what it owes, whatever the mark.
         let is_marked = is_sale
+            && !self.may_borrow()
             && fill.side == Side::Sell
             && self.marked_sales.contains(&fill.order)
             && self.prices.pairs.get(&fill.instrument).is_some_and(|pair| pair.is_stock);

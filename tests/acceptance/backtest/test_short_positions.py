@@ -146,6 +146,20 @@ def test_a_marked_sale_of_deposited_shares_is_closed_on_a_later_day(binary, tmp_
     assert "borrowFees" not in result
 
 
+@pytest.mark.parametrize("first, second", [("SHORT", "SHORT"), ("SHORT", None), (None, "SHORT"), (None, None)])
+@pytest.mark.parametrize("quantity, position", [(10, 30), (100, -60)])
+def test_a_short_sellers_position_is_its_balance_less_its_debt(binary, tmp_path, first, second, quantity, position):
+    data = tmp_path / "data"
+    flags = ["--stocks", "--short-sales", "--funds", "ACME=100,USD=10000", "--set", "report.enabled=true"]
+    with backtest(binary, write(tmp_path, [50] * 2 + [45] * 8), *flags, "--data", data) as test:
+        for day, sold, mark in [(0, 60, first), (2, quantity, second)]:
+            test.run(time_ms(day, 17))
+            test.order("ACMEUSD", -sold, **({"shortSale": mark} if mark else {}))
+        result = test.finish()
+    figures = [*(day_report(binary, data, day)["performance"] for day in range(4)), result]
+    assert [Decimal(each["symbols"][0]["position"]) for each in figures] == [40, 40, *[position] * 3]
+
+
 @pytest.mark.parametrize("opening", [90, 92])
 def test_a_buy_in_gets_the_open_even_above_the_limit_of_its_auction_order(binary, tmp_path, opening):
     candles = [(50, 50), (50, 70), (opening, 60), *[(60, 60)] * 3]

@@ -448,8 +448,8 @@ impl Day<'_> {
             let only = format!("{own} AND short_sale IS NOT NULL");
             let marked = self.rows(&ORDERS, &only, |row| row.integer("order_id").map(OrderId))?;
             marked.iter().for_each(|order| self.tracker.mark_short_sale(*order, true));
-            // Where there are loans, they say what is short.
-            if !marked.is_empty() && !ever_owed.contains(&stock.base) {
+            // If the account may borrow, its loans say what is short.
+            if !marked.is_empty() && !self.tracker.may_borrow() {
                 let position = self.opening_position(stock, &own, &BTreeSet::from_iter(marked))?;
                 carried.extend((position < Amount::ZERO).then_some((stock.base, -position)));
             }
