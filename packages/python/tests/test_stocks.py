@@ -57,6 +57,14 @@ def test_a_stock_that_cannot_be_listed_gets_advice(options, advice):
 
 
 @pytest.mark.outcry(stocks=True)
+def test_a_revert_lifts_a_later_halt_without_an_auction(exchange):
+    exchange.checkpoint()
+    exchange.halt("STK001")
+    exchange.revert()
+    assert exchange.server.admin("GET", "instruments/STK001")["status"] == "TRADING"
+
+
+@pytest.mark.outcry(stocks=True)
 def test_calls_take_the_name_that_ccxt_gives_a_stock(exchange):
     name = "STK001/USD"
     exchange.set_price(name, 21)

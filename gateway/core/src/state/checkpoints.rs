@@ -13,6 +13,7 @@ use protocol::command::{
 };
 use protocol::futures::{ContractOrderWithOptions, NewContractOrder};
 use protocol::instrument::Symbol;
+use protocol::rules::RULES_STOCK_OPERATIONS;
 use protocol::{
     AccountId, Amount, AssetId, Command, Envelope, InstrumentStatus, OrderKind, OrderListId,
     OrderListKind, Quantity, QuantityUnit, Stamp, TimeInForce, TransferDirection,
@@ -152,9 +153,11 @@ impl Checkpoint {
 /// Returns the commands that open every market, so that orders can be placed.
 fn openings(views: &Views) -> impl Iterator<Item = Command> {
     let closed = statuses(views).into_iter().filter(|it| it.1 != InstrumentStatus::Trading);
-    // A halted stock reopens with an auction, which a second command ends.
+    // Under older rules, a halted stock reopens with an auction, which a second command ends.
     let halted = views.market.all_instruments().filter(|instrument| {
-        instrument.day.is_some_and(|day| day.needs_auction) && !is_suspended(views, instrument)
+        views.controls.rules_version < RULES_STOCK_OPERATIONS
+            && instrument.day.is_some_and(|day| day.needs_auction)
+            && !is_suspended(views, instrument)
     });
     let symbols =
         closed.map(|(symbol, _)| symbol).chain(halted.map(|stock| stock.definition.symbol));
