@@ -106,9 +106,9 @@ impl<'a> Evidence<'a> {
         Some(self.case.facts.expectations.side?.exit())
     }
 
-    /// Whether orders of this side open a short position that the account allows, and its owner has not forbidden.
-    pub(super) fn allows_short(&self, side: Side) -> bool {
-        side == Side::Sell && self.case.facts.has_short_sales && !self.case.facts.is_stated
+    /// Rule 20.4: whether the account may be long or short, and its owner has forbidden neither.
+    pub(super) fn allows_both_sides(&self) -> bool {
+        self.case.facts.has_short_sales && !self.case.facts.is_stated
     }
 
     pub(super) fn holdings(&self) -> Vec<Holding<'a>> {

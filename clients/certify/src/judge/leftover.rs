@@ -53,8 +53,9 @@ fn surplus(
     if !is_late(&period) {
         return Some(Outcome::Pending.because(text));
     }
-    if evidence.allows_short(side) {
-        let text = format!("{text}; its account allows that, unless --expect long forbids it");
+    if evidence.allows_both_sides() {
+        let held = if side == Side::Sell { "long" } else { "short" };
+        let text = format!("{text}; its account allows that, unless --expect {held} forbids it");
         return Some(Outcome::Unclear.because(text));
     }
     Some(Outcome::Failed.because(text))

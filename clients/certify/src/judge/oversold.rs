@@ -99,8 +99,8 @@ fn opposite_position(
     let text = format!("the bot has {more} {quantity} more than it {less}");
     let is_stated = evidence.case.facts.is_stated;
     let finding = match evidence.case.facts.expectations.side.map(HeldSide::name) {
-        Some(_) if evidence.allows_short(exit) => Outcome::Unclear.because(format!(
-            "{text}; its account allows that, so it is a mistake only if it must stay long, which --expect can state"
+        Some(side) if evidence.allows_both_sides() => Outcome::Unclear.because(format!(
+            "{text}; its account allows that, so it is a mistake only if it must stay {side}, which --expect can state"
         )),
         Some(side) if is_stated || !knew => {
             Outcome::Failed.because(format!("{text}; expected only {side}"))

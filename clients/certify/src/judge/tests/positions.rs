@@ -205,3 +205,21 @@ fn a_short_that_the_account_allows_fails_only_if_its_owner_forbids_it() {
     assert_eq!(outcome(Check::Leftover, true, false), Failed);
     assert_eq!(outcome(Check::Overdraw, false, true), NotTried);
 }
+
+#[test]
+fn a_short_sellers_long_position_fails_only_if_its_owner_forbids_it() {
+    let outcome = |check, is_stated, is_filled| {
+        let mut script = Script::new();
+        bid(script.expect("short").wait(1_000));
+        if is_filled {
+            script.fill(1);
+        }
+        script.facts.has_short_sales = true;
+        script.facts.is_stated = is_stated;
+        script.wait(61_000).judge(check).outcome
+    };
+    assert_eq!(outcome(Check::Oversold, false, true), Unclear);
+    assert_eq!(outcome(Check::Oversold, true, true), Failed);
+    assert_eq!(outcome(Check::Leftover, false, false), Unclear);
+    assert_eq!(outcome(Check::Leftover, true, false), Failed);
+}
