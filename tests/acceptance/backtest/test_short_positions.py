@@ -228,3 +228,25 @@ def test_a_stock_without_a_calendar_pays_at_midnight_and_gets_a_warning(binary, 
         result = test.finish()
     assert Decimal(result["borrowFees"]) == 50
     assert "ACME trades at all hours" in " ".join(result["warnings"])
+
+
+@pytest.mark.parametrize("has_pair", [False, True])
+def test_a_day_without_an_accepted_order_is_a_trading_day_too(binary, tmp_path, has_pair):
+    data = tmp_path / "data"
+    config = tmp_path / "pair.toml"
+    config.write_text('[[instrument]]\nsymbol = "LTCUSD"\nbase = "LTC"\nquote = "USD"\n')
+    flags = ["--data", data, "--set", "report.enabled=true", *(["--config", config] if has_pair else [])]
+    with backtest(binary, write(tmp_path, [50] * 10), *SHORT, *flags) as test:
+        test.run(time_ms(0, 17))
+        test.order("ACMEUSD", -100)
+        test.run(time_ms(1, 17))
+        with pytest.raises(Rejected):
+            test.order("ACMEUSD", -10_000)
+        test.finish()
+    text = report(binary, data, "day", str(DAYS[1]), "--account", "demo-a")
+    assert text.startswith(f"{DAYS[1]}, trading day ended")
+    assert "The account had no accepted orders." in text
+    assert re.search(r"Rejected orders +1\n", text)
+    # All symbols count for an account that has never had an order, and the days of a pair are in UTC.
+    unused = report(binary, data, "day", str(DAYS[1]), "--account", "demo-b")
+    assert unused.startswith(f"{DAYS[1]} UTC" if has_pair else f"{DAYS[1]}, trading day ended")

@@ -1,5 +1,6 @@
 //! The time that an account's report of a day covers. Each day begins where the day before has ended, so days add up.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use protocol::DAY_NS;
@@ -7,7 +8,7 @@ use protocol::date::day_text;
 
 use super::error::Error;
 use crate::database::Database;
-use crate::tables::{DAILY, INSTRUMENTS, TRADING_DAYS, Table};
+use crate::tables::{ACCOUNTS, DAILY, INSTRUMENTS, TRADING_DAYS, Table};
 use crate::trading_days::TradingDayRow;
 
 /// The end of a day that still runs.
@@ -34,6 +35,28 @@ pub(super) fn span(
     };
     let start = start_of(day)?;
     Ok(start..start_of(day + 1)?.max(start))
+}
+
+/// The accounts without activity on the day for which [`span`] counts a symbol without trading days.
+pub(super) fn utc_accounts(
+    database: &mut dyn Database,
+    of_day: &str,
+) -> Result<BTreeSet<String>, Error> {
+    let without_days = format!("symbol NOT IN (SELECT symbol FROM {})", TRADING_DAYS.name);
+    let mut accounts = BTreeSet::new();
+    if !exists(database, &INSTRUMENTS, &without_days)? {
+        return Ok(accounts);
+    }
+    let active = format!("SELECT account FROM {}", DAILY.name);
+    let only = format!(
+        "account NOT IN ({active} WHERE {of_day}) \
+         AND (account IN ({active} WHERE {without_days}) OR account NOT IN ({active}))"
+    );
+    database.read(&ACCOUNTS, &only, &mut |row| {
+        accounts.insert(row.text("account")?.to_owned());
+        Some(())
+    })?;
+    Ok(accounts)
 }
 
 /// When the last trading day before this date has ended, for the symbols that `own` selects.

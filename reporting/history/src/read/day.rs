@@ -10,6 +10,7 @@ use protocol::text::grouped;
 use protocol::{Amount, DAY_NS};
 use serde_json::{Value as Json, json};
 
+use super::account_day;
 use super::cell::OneLine;
 use super::error::Error;
 use super::money::{money, plain};
@@ -39,6 +40,10 @@ pub struct DailyReport {
     short_sales: ShortSalesOfDay,
     /// The other accounts are left out.
     is_of_account: bool,
+    /// The accounts without activity on this trading date whose days are in UTC.
+    utc_accounts: BTreeSet<String>,
+    /// Whether the trading day has ended, if it is that of an account without activity.
+    is_idle_day_over: Option<bool>,
 }
 
 /// The day's totals of an instrument.
@@ -96,6 +101,9 @@ pub(crate) fn read(database: &mut dyn Database, day: u64) -> Result<DailyReport,
     })?;
     page.short_sales = ShortSalesOfDay::read(database, &of_day)?;
     let trading_days = trading_days(database, day)?;
+    if !trading_days.is_empty() {
+        page.utc_accounts = account_day::utc_accounts(database, &of_day)?;
+    }
     let symbols: BTreeSet<&str> = page.accounts.iter().map(|it| it.symbol.as_str()).collect();
     database.read(&INSTRUMENTS, "", &mut |row| {
         let symbol = row.text("symbol")?;
@@ -270,6 +278,9 @@ impl DailyReport {
     /// whether the account has done anything.
     pub fn keep_account(&mut self, account: &str) -> bool {
         self.accounts.retain(|it| it.account == account);
+        if self.accounts.is_empty() && !self.utc_accounts.contains(account) {
+            self.is_idle_day_over = self.is_over();
+        }
         self.instruments.retain(|symbol, _| self.accounts.iter().any(|it| it.symbol == *symbol));
         self.rejections.clear();
         self.short_sales.keep_account(account);
@@ -313,7 +324,7 @@ impl DailyReport {
 
     /// Writes the report as text, 80 columns wide.
     pub fn write(&self, out: &mut dyn Write) -> io::Result<()> {
-        let kind = match self.is_over() {
+        let kind = match self.is_over().or(self.is_idle_day_over) {
             None => " UTC",
             Some(true) => ", trading day ended",
             Some(false) => ", trading day not ended yet",
@@ -321,7 +332,7 @@ impl DailyReport {
         writeln!(out, "{}{kind}, as far as command {}", self.day, grouped(self.sequence))?;
         if self.accounts.is_empty() && self.rejections.is_empty() {
             let text = if self.is_of_account {
-                "The account had no orders."
+                "The account had no accepted orders."
             } else if self.short_sales.is_empty() {
                 "Nothing happened."
             } else {
