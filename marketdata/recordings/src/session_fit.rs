@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use feed::update::{Listing, MarketUpdate};
 use protocol::calendar::TradingCalendar;
-use protocol::{MINUTE_NS, Stamp};
+use protocol::{InstrumentStatus, MINUTE_NS, Stamp};
 
 use crate::sessions::{DAILY_NS_MIN, Sessions, is_daily_or_longer, last_time};
 
@@ -30,7 +30,7 @@ pub struct SessionFit {
     pub sample: Vec<Range<Stamp>>,
     /// The last time that is played.
     pub(crate) last: Option<Stamp>,
-    /// The daily and longer candles that begin on a date without trading.
+    /// The daily and longer candles that begin on a weekend. A holiday tells nothing, because a week can begin on one.
     closed_starts: u64,
     minute: Option<u64>,
     day: Day,
@@ -80,6 +80,11 @@ impl SessionFit {
         }
     }
 
+    fn is_weekend(&self, date: u32) -> bool {
+        let mut entries = self.sessions.calendar.entries_on(date.into());
+        !self.day.is_open && entries.all(|entry| entry.status != InstrumentStatus::Trading)
+    }
+
     pub(crate) fn follow(&mut self, update: &MarketUpdate) {
         let open = update.time;
         let until = last_time(update);
@@ -98,7 +103,7 @@ impl SessionFit {
             self.day = Day { date, is_open, ..Day::default() };
         }
         let is_long = is_daily_or_longer(open, until);
-        self.closed_starts += u64::from(is_long && !self.day.is_open);
+        self.closed_starts += u64::from(is_long && self.is_weekend(date));
         if let Some(played) = played {
             self.inside += 1;
             self.day.has_played_data = true;

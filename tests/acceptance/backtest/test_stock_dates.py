@@ -1,0 +1,18 @@
+"""The dates on which the long candles of a stock are played."""
+
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo
+
+from support.lockstep import backtest
+
+
+def test_a_holiday_on_a_monday_does_not_move_weekly_candles_that_begin_at_the_open(binary, tmp_path):
+    # The exchange was closed on 2023-02-20.
+    first = datetime(2023, 2, 6, 9, 30, tzinfo=ZoneInfo("America/New_York"))
+    rows = [f"{first + timedelta(weeks=week)},50,51,49,50,9000" for week in range(4)]
+    path = tmp_path / "ACME.csv"
+    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *rows]))
+    with backtest(binary, path, "--stocks") as test:
+        report = test.finish()
+    assert not [warning for warning in report["warnings"] if "time zone" in warning]
+    assert report["from"] == first.timestamp() * 1000
