@@ -11,10 +11,11 @@ use crate::connection_id::ConnectionId;
 use crate::logon::Logon;
 use crate::message::{CompIds, Outgoing};
 use crate::rejection::Rejection;
-use crate::request::{Request, RequestIds};
+use crate::request::{Request, RequestIds, RequestKind};
 use crate::session::{Clocks, Output, Session, too_low};
 use crate::store::{SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession, is_same_kind};
 use crate::transmitter::{Transmit, Transmitter};
+use crate::unsupported_fields::check_effective_time;
 
 #[derive(Debug)]
 enum State {
@@ -177,7 +178,12 @@ impl Connection {
         let number = session.handle_message(message, clocks)?;
         let kind = message.msg_type();
         match Request::parse(message, number) {
-            Ok(Some(request)) => {
+            Ok(Some(mut request)) => {
+                if matches!(request.kind, RequestKind::New(_) | RequestKind::Modify(_))
+                    && let Err(rejection) = check_effective_time(message, clocks.exchange)
+                {
+                    request.kind = RequestKind::Rejected(rejection);
+                }
                 session.begin_request();
                 return Some(request);
             }

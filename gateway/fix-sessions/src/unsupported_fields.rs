@@ -7,11 +7,13 @@
 
 use fix::{Message, tag};
 use marketdata::{Instrument, Market};
-use protocol::Quantity;
+use protocol::{Quantity, SECOND_NS, Stamp};
 
 use crate::rejection::Rejection;
+use crate::session::SENDING_TIME_TOLERANCE_S;
 
 const SECURITY_ID: u32 = 48;
+const EFFECTIVE_TIME: u32 = 168;
 const SETTL_TYPE: u32 = 63;
 const ALLOC_ACCOUNT: u32 = 79;
 const ALLOC_QTY: u32 = 80;
@@ -62,7 +64,7 @@ fn of_order(message: &Message<'_>, tag: u32, value: &[u8]) -> Option<&'static st
         ALLOC_ACCOUNT if !is_own_account(message, value) => "AllocAccount",
         ALLOC_QTY if !allocates_whole_order(message) => "AllocQty",
         126 => "ExpireTime",
-        168 if !has_passed(message, tag) => "EffectiveTime",
+        EFFECTIVE_TIME if !has_passed(message, tag) => "EffectiveTime",
         192 => "OrderQty2",
         193 => "SettlDate2",
         210 if !covers_order(message, value) => "MaxShow",
@@ -122,6 +124,19 @@ fn has_passed(message: &Message<'_>, tag: u32) -> bool {
         (Ok(Some(time)), Ok(Some(sent))) => time <= sent,
         _ => false,
     }
+}
+
+/// In a recorded market, a time that has passed on the client's machine can still be to come. The time of sending means
+/// "now" on either clock.
+#[inline]
+pub(crate) fn check_effective_time(message: &Message<'_>, now: Stamp) -> Result<(), Rejection> {
+    let Ok(Some(effective)) = message.time(EFFECTIVE_TIME) else { return Ok(()) };
+    let Ok(Some(sent)) = message.time(tag::SENDING_TIME) else { return Ok(()) };
+    let is_just_sent = sent.0.abs_diff(effective.0) <= SENDING_TIME_TOLERANCE_S * SECOND_NS;
+    if effective > now && !is_just_sent {
+        return Err(not_supported("EffectiveTime", EFFECTIVE_TIME));
+    }
+    Ok(())
 }
 
 fn not_supported(name: &str, tag: u32) -> Rejection {

@@ -39,3 +39,10 @@ def test_a_bot_logs_on_without_a_password_and_its_fill_is_counted(binary, tmp_pa
     file, result = write(tmp_path / "ABCUSDT_1h.csv", walk(8, 100)), tmp_path / "result.json"
     run(binary, "backtest", file, mode, "--json", result, "--", sys.executable, "-c", BOT, mode)
     assert json.loads(result.read_text())["fills"] == 1
+
+
+@pytest.mark.parametrize("effective, expected", [("20260101-00:00:00", "150=8"), ("20100101-00:00:00", "150=2")])
+def test_an_effective_time_must_have_passed_in_the_recording(binary, tmp_path, effective, expected):
+    file = write(tmp_path / "ABCUSDT_1h.csv", walk(8, 100))
+    bot = BOT.replace('40=1", b"150=2"', f'40=1|168={effective}", b"{expected}"')
+    run(binary, "backtest", file, "--lockstep", "--", sys.executable, "-c", bot, "--lockstep")
