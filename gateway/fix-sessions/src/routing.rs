@@ -88,6 +88,13 @@ impl Routes {
         self.by_id.iter_mut().find_map(|ids| ids.get_mut(&id))
     }
 
+    /// Lets a later order have this ClOrdID with a route of its own.
+    fn release(&mut self, id: Option<Id>) {
+        if let Some(noted) = id.and_then(|id| self.find(id)) {
+            noted.is_open = false;
+        }
+    }
+
     fn index_of(&mut self, route: Vec<u8>) -> u16 {
         let index = self.others.iter().position(|known| *known == route);
         let index = index.unwrap_or(self.others.len());
@@ -107,8 +114,17 @@ impl Routes {
             || response.msg_type() == msg_type::ORDER_CANCEL_REJECT;
         let of_order = text_id(response, false);
         let is_closed = matches!(response.get(tag::ORD_STATUS), Some(b"2" | b"4" | b"8" | b"C"));
-        if is_closed && let Some(noted) = of_order.and_then(|id| self.find(id)) {
-            noted.is_open = false;
+        if is_rejection {
+            // The id of a duplicate still belongs to its order.
+            let unused = of_order.filter(|id| self.find(duplicate_of(*id)).is_none());
+            self.release(unused);
+        } else if !is_status {
+            // After a cancel or a change, the order's earlier id is free too.
+            let earlier = response.get(tag::ORIG_CL_ORD_ID).map(|id| (tag::CL_ORD_ID, id_hash(id)));
+            let is_new_id =
+                is_closed || response.get(tag::EXEC_TYPE) == Some(&[exec_type::REPLACED]);
+            self.release(earlier.filter(|id| is_new_id && Some(*id) != of_order));
+            self.release(of_order.filter(|_| is_closed));
         }
         let ids = [
             number_id(response, tag::REF_SEQ_NUM),

@@ -140,6 +140,26 @@ fn each_response_returns_the_sub_ids_of_its_request() {
 }
 
 #[test]
+fn an_id_that_is_used_again_gets_the_route_of_its_new_order() {
+    let (_folder, setting) = demo();
+    let server = setting.start();
+    let mut client = session(&server, Version::Fix44);
+    client.send("D", &format!("115=FIRST|11=placed|{RESTING}"));
+    client.expect("150=0");
+    client.send("G", &format!("115=FIRST|11=changed|41=placed|{}", RESTING.replace("90", "91")));
+    client.expect("150=5");
+    let off_the_grid = RESTING.replace("90", "90.00001");
+    client.send("G", &format!("115=FIRST|11=rejected|41=changed|{off_the_grid}"));
+    client.expect("35=9");
+    client.send("F", "115=FIRST|11=canceled|41=changed|55=LTCUSDT|54=1");
+    client.expect("150=4");
+    for id in ["placed", "changed", "rejected", "canceled"] {
+        client.send("D", &format!("115=SECOND|11={id}|{RESTING}"));
+        client.expect(&format!("11={id}|150=0|128=SECOND"));
+    }
+}
+
+#[test]
 fn a_cancel_reject_has_the_status_of_the_orders_last_report() {
     let (_folder, setting) = demo();
     let server = setting.start();
