@@ -372,7 +372,7 @@ fn code(message: &Message<'_>, tag: u32, defined: &str) -> Result<Option<u8>, Re
     match message.get(tag) {
         None => Ok(None),
         Some([code]) if defined.as_bytes().contains(code) => Ok(Some(*code)),
-        Some(_) => Err(Reject::value(tag, "a value that FIX 4.4 defines for it")),
+        Some(_) => Err(Reject::value(tag, "a value that FIX defines for it")),
     }
 }
 
@@ -490,6 +490,9 @@ fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), 
         b'4' => OrderKind::StopLossLimit,
         b'J' if nonzero(message, tag::PRICE)?.is_none() => OrderKind::TakeProfit,
         b'J' => OrderKind::TakeProfitLimit,
+        _ if Version::of(message) == Version::Fix42 => {
+            return unsupported("OrdType (40) must be 1, 2, 3, 4, 5 or B.");
+        }
         _ => return unsupported("OrdType (40) must be 1, 2, 3, 4 or J."),
     };
     let kind = match message.get(tag::EXEC_INST) {
@@ -518,7 +521,9 @@ fn with_instructions(
             [code] if USUAL_INSTRUCTIONS.contains(code) => {}
             [] => {}
             _ => {
-                return unsupported("The only ExecInst (18) is 6, on a limit order that may rest.");
+                return unsupported(
+                    "The only ExecInst (18) that may change an order is 6, on a limit order that may rest.",
+                );
             }
         }
     }

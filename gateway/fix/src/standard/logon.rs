@@ -73,9 +73,12 @@ fn start(
     let listing_keys = core.state.verifiers.keys_of_fix_sender(comp_ids.client.as_str());
     let needs_secret = listing_keys.is_empty() || message.get(tag::PASSWORD).is_some();
     if needs_secret && !client.is_tls && !client.is_local {
-        return Err(
-            "A Logon contains a secret, so from another machine it needs TLS (tls.mode).".into()
-        );
+        let text = if message.get(tag::PASSWORD).is_some() {
+            "A Logon contains a secret, so from another machine it needs TLS (tls.mode)."
+        } else {
+            "No key lists this SenderCompID in fix_senders. A Logon with a Password from another machine needs TLS (tls.mode)."
+        };
+        return Err(text.into());
     }
     let logon = Logon::parse(message, clocks(core, Instant::now())).map_err(|it| it.text)?;
     let key = match (logon.username, logon.password) {
