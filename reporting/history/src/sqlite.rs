@@ -191,13 +191,16 @@ impl Database for Sqlite {
             .query_row(tables, [], |row| row.get(0))
             .map_err(|error| self.failure(&error))?;
         if tables == 0 {
-            return self.create().map_err(|error| self.failure(&error));
+            self.create().map_err(|error| self.failure(&error))?;
         }
         if self.pragma("application_id")? != u64::from(APPLICATION_ID.unsigned_abs()) {
             let cause = "it is a database of another program: report into a file of its own".into();
             return Err(Error::Rejected { database: self.name.clone(), cause });
         }
-        self.migrate()
+        self.migrate()?;
+        // A statement's journal is small, except in a migration. In a file, `paced_writes` would send it to the disk.
+        let in_memory = self.connection.pragma_update(None, "temp_store", "memory");
+        in_memory.map_err(|error| self.failure(&error))
     }
 
     fn read(

@@ -27,6 +27,7 @@ pub(super) fn enable() {
 mod tests {
     use platform::writeback::{self, STEP_BYTES};
 
+    use crate::database::Database;
     use crate::sqlite::Sqlite;
 
     #[test]
@@ -41,5 +42,16 @@ mod tests {
         assert!(writeback::paced_steps() >= 5);
         let check = sqlite.connection.query_row("PRAGMA integrity_check", [], |row| row.get(0));
         assert_eq!(check, Ok("ok".to_owned()));
+    }
+
+    #[test]
+    fn temporary_data_is_not_sent_to_the_disk() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut sqlite = Sqlite::open(&folder.path().join("report.db")).unwrap();
+        sqlite.prepare().unwrap();
+        let steps = writeback::paced_steps();
+        let create = format!("CREATE TEMP TABLE large AS SELECT randomblob({})", 5 * STEP_BYTES);
+        sqlite.connection.execute(&create, []).unwrap();
+        assert_eq!(writeback::paced_steps(), steps);
     }
 }
