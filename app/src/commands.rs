@@ -11,10 +11,11 @@ use cli_support::Signals;
 use cli_support::escape::escaped;
 use config::import::{import, write_tables};
 use config::local::ClusterSettings;
-use config::{Changes, Config, Fused, Local, plan, still_in_force};
+use config::{Account, Changes, Config, Fused, Local, plan, still_in_force};
 use engine::Engine;
 use gateway_core::exchange_info;
 use marketdata::names::Pair;
+use markets::demo::DemoMarket;
 use markets::price_models;
 use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
@@ -134,10 +135,20 @@ fn plan_text(settings: &arguments::Settings) -> Result<String> {
         kept = Some(plan::unchecked(&config, &VenueState::of(&engine), &sealer)?);
     }
     let mut removed = Vec::new();
-    if settings.config.is_some() {
+    // The log does not say which items the demo's flags have added, and only a start has those flags.
+    if settings.config.is_some() && !has_demo_beside(&config, &state)? {
         removed = still_in_force(&config, None, &state, &sealer)?;
     }
     Ok(proposed.text_with_differences(kept.as_ref(), &removed))
+}
+
+/// Whether `serve --demo` has added its accounts to the configured ones. A demo cluster has them in its file.
+fn has_demo_beside(config: &Config, state: &VenueState) -> Result<bool> {
+    let of_demo = DemoMarket::default().configuration()?.venue.accounts;
+    let exists = |account: &Account| state.accounts.contains_key(&account.name);
+    let is_configured =
+        |account: &Account| config.venue.accounts.iter().any(|own| own.name == account.name);
+    Ok(of_demo.iter().all(exists) && !of_demo.iter().all(is_configured))
 }
 
 /// `instruments import`. Returns false if a symbol was rejected.

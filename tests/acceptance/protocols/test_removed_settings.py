@@ -108,3 +108,4 @@ def test_what_the_admin_api_or_the_demo_has_added_is_not_named(binary, tmp_path,
         admin.call("PUT", "instruments/ACME/rules", {"bidLimitMultUp": "1.1"})
         exchange.restart()
     assert "still in force" not in capfd.readouterr().err
+    assert "still in force" not in run(binary, "config", "plan", "--config", file, "--data", tmp_path / "data")
