@@ -27,6 +27,7 @@ pub fn fork(data: &Path, at: Option<PointInTime>, into: &Path, out: &mut dyn Wri
     let last = at.map_or(Ok(u64::MAX), |at| at.command(&folder))?;
     let id = u128::from_le_bytes(random_bytes()?);
     let sequence = node::copy(&folder, data, CopyRange::up_to(last), into, id)?;
+    node::ignore_in_git(into);
     write_extent(&folder, into, sequence, out)?;
     if opened.is_bundle() {
         Sealer::open_or_create(into)?;
@@ -99,7 +100,9 @@ pub fn restore(from: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
         "cannot restore {}: name a folder that `outcry backup` has made",
         from.display()
     );
-    backup(from, to, out).with_context(|| format!("cannot restore {}", from.display()))
+    backup(from, to, out).with_context(|| format!("cannot restore {}", from.display()))?;
+    node::ignore_in_git(to);
+    Ok(())
 }
 
 /// `outcry unarchive`: extends the logs back to the beginning of their archive.

@@ -14,8 +14,9 @@ const USERS_OWN_MARKER: &str = ".gitignore.keep";
 /// All that is written into a data folder, or into the folder of a demo cluster (docs/internals/format.md). A folder with
 /// a common name may have files of the user's too.
 const PATTERNS: &str = "\
-    .gitignore .gitignore.keep *.new node node-[0-9] node-[0-9].toml node-[0-9].log lock started flags standby \
-    rebooted halted fetched secret.key admin.token demo.env exchange.env demo-a.ed25519.pem ca.pem lost.json \
+    .gitignore .gitignore.keep *.new node node-[0-9] node-[0-9].toml node-[0-9].log node-[0-9].ready \
+    lock started flags standby rebooted halted fetched \
+    secret.key admin.token demo.env exchange.env demo-a.ed25519.pem ca.pem lost.json \
     mirrors.json faults.jsonl faults.1.jsonl report.db report.db-* report.db.* run/ slots/ reporters/ differs/ \
     before-repair/ before-rejoin-*/ before-snapshot-*/ renumbered/ repaired/ unarchived/ .*.unfinished/ */*.new \
     log/ snapshots/snapshot-* views/snapshot-* views/history-* itch/snapshot-* itch/boot \

@@ -38,6 +38,7 @@ def test_a_demo_with_all_its_files_hides_none_of_the_users(binary, project):
 def test_a_demo_cluster_hides_none_of_the_users_files(binary, project):
     with background([binary, "cluster", "--demo", "--listen=0", "--data", project / "data"]) as cluster:
         until((project / "data/demo.env").exists, "the cluster")
+        assert offered(project) == OWN
         cluster.terminate()
         cluster.wait(TIMEOUT_SECONDS)
     assert offered(project) == OWN
@@ -52,6 +53,16 @@ def test_git_adds_a_whole_backup_and_ignores_it_once_an_exchange_runs_on_it(bina
     assert offered(project) == OWN | files
     with serve(binary, project / backup):
         assert offered(project) == OWN
+
+
+def test_a_fork_and_a_restored_folder_are_ignored_before_their_first_start(binary, project):
+    start_and_stop(binary, project)
+    run(binary, "backup", "data", "backup", cwd=project)
+    before = offered(project)
+    run(binary, "fork", "data", "--out", "fork", cwd=project)
+    run(binary, "restore", "backup", "restored", cwd=project)
+    assert (project / "fork/secret.key").exists() and (project / "restored/secret.key").exists()
+    assert offered(project) == before
 
 
 def test_the_file_of_0_10_is_replaced_once(binary, project):
