@@ -5,6 +5,7 @@
 //! with the first one, so a level that the first has got wrong shows as a difference.
 
 mod comparison;
+mod trade_ids;
 mod usability;
 
 use std::collections::BTreeMap;
@@ -161,7 +162,8 @@ fn wait_for_end(venues: &Venues, findings: &Findings, is_stopped: impl Fn() -> b
         let (verdict, _) = lock(&findings.books)[index].verdict();
         if verdict == Verdict::Agrees && !is_stopped() {
             // Only this tells a stream without trades from a market without trades.
-            let trade_ns = last_trade_ns(&options, &**venue, symbol)?;
+            let trade_ns =
+                last_trade_ns(&options, &**venue, symbol).map_err(|error| error.to_string());
             lock(&findings.books)[index].usability.expect_at_end(trade_ns);
         }
     }

@@ -201,7 +201,7 @@ pub fn last_trade_ns(
     symbol: &str,
 ) -> Result<Option<u64>> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    Ok(runtime.block_on(feed::shell::last_trade_ns(options, venue, symbol)))
+    runtime.block_on(feed::shell::last_trade_ns(options, venue, symbol)).map_err(anyhow::Error::msg)
 }
 
 /// Runs the feed into the listener until a stop signal or the time limit. Returns the listener.

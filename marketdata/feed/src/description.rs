@@ -203,11 +203,16 @@ pub fn server_time(body: &[u8]) -> Option<u64> {
     time_ns(response.get("serverTime").or(response.pointer("/data/serverTime"))?)
 }
 
-/// Returns the time of the newest trade in either venue's list, in nanoseconds.
-pub(crate) fn last_trade_time(body: &[u8]) -> Option<u64> {
-    let response: Value = serde_json::from_slice(body).ok()?;
-    let trades = response.get("data").unwrap_or(&response).as_array()?;
-    trades.iter().filter_map(|trade| time_ns(trade.get("T").or(trade.get("ts"))?)).max()
+/// Returns the time of the newest trade in either venue's list, in nanoseconds. `None` if the list is empty.
+pub(crate) fn last_trade_time(body: &[u8]) -> Result<Option<u64>, &'static str> {
+    let response: Value = serde_json::from_slice(body).unwrap_or_default();
+    let trades = response.get("data").unwrap_or(&response).as_array().ok_or("no list of trades")?;
+    let newest =
+        trades.iter().filter_map(|trade| time_ns(trade.get("T").or(trade.get("ts"))?)).max();
+    if newest.is_none() && !trades.is_empty() {
+        return Err("trades without a time");
+    }
+    Ok(newest)
 }
 
 fn time_ns(time: &Value) -> Option<u64> {

@@ -76,6 +76,18 @@ def test_a_quiet_market_passes(binary, venue, tmp_path):
     assert status == 0 and all(line.endswith("no trade came") for line in lines), lines
 
 
+@pytest.mark.parametrize(("name", "path"), [("binance", "aggTrades"), ("bitget", "fills")])
+@pytest.mark.parametrize(("http_status", "error"), [(403, "HTTP 403"), (200, "no list of trades")])
+def test_a_failed_request_for_trades_matters_without_trades(binary, venue, tmp_path, name, path, http_status, error):
+    venue.failing_path, venue.failing_status = path, http_status
+    with venue.trading():
+        status, [line], _ = check(binary, tmp_path / "without", venue.urls, [name])
+    assert status == 3 and "NOT CHECKED" in line and error in line, line
+    with venue.trading(has_trades=True):
+        status, [line], _ = check(binary, tmp_path / "with", venue.urls, [name])
+    assert status == 0, line
+
+
 def test_a_channel_of_snapshots_is_checked(binary, venue, tmp_path):
     with venue.trading():
         status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], options=["--bitget-channel=books5"])
@@ -96,6 +108,10 @@ def with_price(price):
     return lambda text: re.sub(r'"(p|price)": "[\d.]+"', rf'"\1": {price}', text)
 
 
+def with_id(change):
+    return lambda text: re.sub(r'("a": |"tradeId": ")(\d+)', lambda found: f"{found[1]}{change(int(found[2]))}", text)
+
+
 TRADE = 'aggTrade|"trade"'
 REJECTION = '{"event":"error","code":30001,"msg":"no such channel:trade,instId:BTCUSDT"}'
 BROKEN_FEEDS = [
@@ -103,7 +119,9 @@ BROKEN_FEEDS = [
     (["binance-usdm"], dropped("markPrice", keeps=lambda count: count < 30), "mark: "),
     (["binance-usdm"], altered("markPrice", with_price('"0"')), "are zero or far from the book"),
     (VENUES, dropped(TRADE), "its stream has not sent"),
-    (["binance"], dropped('"a": \\d*[02468],'), "their ids have"),
+    (["binance"], dropped('"a": \\d*[02468],'), " are missing and 0 have"),
+    (["binance"], dropped(TRADE, keeps=lambda count: not 10 <= count < 45), " are missing and 0 have"),
+    (VENUES, altered(TRADE, with_id(lambda number: 5)), " 0 are missing and "),
     (VENUES, altered(TRADE, with_price('"10000"')), "are zero or far from the book"),
     (VENUES, altered(TRADE, with_price("null")), "unreadable"),
     (["bitget"], altered(TRADE, lambda text: REJECTION), "down: 30001 no such channel"),
@@ -120,6 +138,27 @@ def test_a_feed_with_broken_trades_or_marks_is_unusable(binary, tmp_path):
 
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(run, range(len(BROKEN_FEEDS))))
+
+
+def test_ids_that_need_not_be_consecutive_pass(binary, venue, tmp_path):
+    venue.alter = altered(TRADE, with_id(lambda number: number * 1000))
+    with venue.trading(has_trades=True):
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"])
+    assert status == 0 and "no trade" not in lines[0], lines
+
+
+def test_the_trades_that_one_reconnect_misses_pass(binary, venue, tmp_path):
+    def disconnect():
+        followed = until(lambda: list(venue.subscribers), "the stream")[0]
+        until((tmp_path / "fresh-1.gz").exists, "the first comparison")
+        with venue.lock:
+            followed.is_silent = True
+            venue.trade_times += [venue.now()] * 1000
+        followed.socket.close()
+
+    with venue.trading(has_trades=True):
+        status, lines, _ = check(binary, tmp_path, venue.urls, ["binance"], disconnect)
+    assert status == 0, lines
 
 
 def test_a_book_whose_updates_stop_after_a_comparison_is_unusable(binary, venue, tmp_path):

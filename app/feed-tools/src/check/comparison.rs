@@ -191,6 +191,12 @@ impl Comparison {
             details += &format!("; it needed {} snapshots itself ({problem})", self.snapshots);
         }
         if !self.usability.has_trades() {
+            if let Some(error) = &self.usability.trade_request_error {
+                let reason = format!(
+                    "no trade came, and the request for the venue's last trade failed: {error}"
+                );
+                return (Verdict::NotChecked, reason);
+            }
             details += "; no trade came";
         }
         (Verdict::Agrees, details)

@@ -6,10 +6,10 @@ use marketdata::FeedSource;
 use protocol::feed::{FEED_SCALE_MAX, FeedChannel, FeedChannelChanged, FeedState};
 use protocol::{MILLISECOND_NS, SECOND_NS, Side};
 
+use super::trade_ids::{RECONNECT_NS, TradeIds};
+
 /// One in this many messages or seconds may have a problem.
 const TOLERATED_ONE_IN: u64 = 10;
-/// A channel may be unusable for this much longer, so that one reconnect passes in a short check too.
-const RECONNECT_NS: u64 = SECOND_NS;
 /// The time that a channel has to become synced for the first time.
 const START_NS: u64 = 5 * SECOND_NS;
 /// A venue's stream and its REST API may differ by this much in the time of a trade.
@@ -24,7 +24,7 @@ pub(super) struct Usability {
     lag_ns: i64,
     trades: Prices,
     last_trade: Option<Trade>,
-    trade_gaps: u64,
+    trade_ids: TradeIds,
     marks: Prices,
     /// Messages of its connection that were unreadable, or errors that name no symbol.
     pub(super) bad_messages: u64,
@@ -32,6 +32,8 @@ pub(super) struct Usability {
     marks_at_end: Option<u64>,
     /// The venue's time of the newest trade that its REST API had at the end.
     venue_trade_ns: Option<u64>,
+    /// Why the REST API could not be asked for that.
+    pub(super) trade_request_error: Option<String>,
 }
 
 #[derive(Default)]
@@ -72,9 +74,8 @@ impl Usability {
     ) {
         let price = Decimal { digits: trade.price.into(), places: trade.scales.price };
         self.trades.add(trade.quantity > 0 && is_plausible(price, source));
-        let last = self.last_trade.replace(*trade);
-        let has_gap = last.is_some_and(|last| trade.id > last.id.saturating_add(1));
-        self.trade_gaps += u64::from(has_consecutive_ids && has_gap);
+        self.last_trade = Some(*trade);
+        self.trade_ids.add(trade, has_consecutive_ids);
     }
 
     pub(super) fn add_mark(&mut self, mark: &Mark, source: &FeedSource) {
@@ -86,9 +87,12 @@ impl Usability {
     }
 
     /// From now on the feed must deliver another mark price, and the trade that the venue's REST API names.
-    pub(super) fn expect_at_end(&mut self, venue_trade_ns: Option<u64>) {
+    pub(super) fn expect_at_end(&mut self, venue_trade_ns: Result<Option<u64>, String>) {
         self.marks_at_end = Some(self.marks.count);
-        self.venue_trade_ns = venue_trade_ns;
+        match venue_trade_ns {
+            Ok(trade_ns) => self.venue_trade_ns = trade_ns,
+            Err(error) => self.trade_request_error = Some(error),
+        }
     }
 
     /// What was wrong during the check.
@@ -116,8 +120,14 @@ impl Usability {
                 ));
             }
         }
-        if is_many(self.trade_gaps.saturating_sub(1), self.trades.count) {
-            faults.push(format!("trades: their ids have {} gaps", self.trade_gaps));
+        let TradeIds { distinct, missing, reused, excused, .. } = self.trade_ids;
+        let lost = missing.saturating_add(reused);
+        let all = distinct.saturating_add(lost);
+        // One lost trade among a few says little about a feed.
+        if is_many(lost.saturating_sub(excused.max(1)), all) {
+            faults.push(format!(
+                "trades: of {all}, {missing} are missing and {reused} have the id of an earlier one"
+            ));
         }
         // The other channels show such a loss in their states, but trades may be rare.
         if is_many(self.bad_messages, self.trades.count) {

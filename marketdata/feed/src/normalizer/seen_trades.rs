@@ -41,7 +41,7 @@ impl SeenTrades {
     }
 
     /// Records a trade, and returns whether it is new. A trade without an id always is.
-    pub(super) fn is_first(&mut self, trade: &Trade) -> bool {
+    pub fn is_first(&mut self, trade: &Trade) -> bool {
         if *self.is_aggregate.get_or_insert(trade.is_aggregate) != trade.is_aggregate {
             return false;
         }

@@ -27,6 +27,7 @@ const PRICE_MIN: Price = Price(10_000);
 const EXPENSIVE_QUOTES: [&str; 4] = ["BTC", "ETH", "BNB", "SOL"];
 /// The maximum number of characters of a venue's text that an error quotes.
 const QUOTED_CHARACTERS_MAX: usize = 160;
+const NO_REST_ADDRESS: &str = "its streams are at another address; name that of its REST API too";
 const RETRY_PAUSES_MS: [u64; 4] = [250, 500, 1_000, 2_000];
 
 /// The most symbols in one request for descriptions.
@@ -97,9 +98,18 @@ pub async fn watch_descriptions(
 }
 
 /// Returns the venue's time of a symbol's newest trade, or `None` if the venue names none.
-pub async fn last_trade_ns(options: &FeedOptions, venue: &dyn Venue, symbol: &str) -> Option<u64> {
-    let client = MetadataClient::new(venue, &Net::new(&options.net).ok()?, options);
-    last_trade_time(&client.get(&venue.last_trade_request(symbol)?).await.ok()?)
+///
+/// Errors: the venue cannot be asked, or its response is no list of trades.
+pub async fn last_trade_ns(
+    options: &FeedOptions,
+    venue: &dyn Venue,
+    symbol: &str,
+) -> Result<Option<u64>, String> {
+    let net = Net::new(&options.net).map_err(|error| error.to_string())?;
+    let request = venue.last_trade_request(symbol).ok_or(NO_REST_ADDRESS)?;
+    let body = MetadataClient::new(venue, &net, options).get(&request).await?;
+    last_trade_time(&body)
+        .map_err(|cause| format!("{} responds with {cause}; check the address", request.0))
 }
 
 /// Passes the descriptions to the listener as they arrive. Failed requests are ignored.
@@ -167,9 +177,8 @@ impl<'a> MetadataClient<'a> {
     }
 
     async fn listing(&self, symbol: &str) -> Result<(Listing, Description), String> {
-        let unknown = "its streams are at another address; name that of its REST API too";
         let MetadataRequests { description, last_price: ticker } =
-            self.venue.metadata_requests(symbol).ok_or(unknown)?;
+            self.venue.metadata_requests(symbol).ok_or(NO_REST_ADDRESS)?;
         let description = self.description(&description, symbol).await?;
         let (url, body) = (&ticker.0, self.get(&ticker).await?);
         match last_price(&body).map_err(|cause| format!("{url}: {cause}"))? {
