@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use node::seal::Sealer;
 use node::venue::{Rates, VenueState};
+use protocol::FeeScope;
 use protocol::calendar::TradingCalendar;
 use protocol::command::{AccountName, TradingRules, VenueLimits, account_permission};
 use protocol::instrument::Symbol;
 use protocol::mirror::MirrorPolicy;
 use protocol::short_sales::{LendingTerms, MarginRates};
-use protocol::{FeeScope, InstrumentStatus};
 
 use super::Config;
 use super::admin_changes::Item;
@@ -91,14 +91,13 @@ impl<'a> Removed<'a> {
     fn instruments(&mut self) {
         let state = self.state;
         let configured = self.configured(|venue| &venue.instruments, |own| own.definition.symbol);
-        for (symbol, definition) in &state.instruments {
-            let is_delisted = definition.status == InstrumentStatus::Break;
+        for symbol in state.instruments.keys() {
             // `--mirror` defines it, and not the file.
             let is_mirrored =
                 state.mirrors.contains_key(symbol) && !state.price_models.contains_key(symbol);
             let is_removed =
                 self.was_in_file(Item::Filters(*symbol)) && !configured.contains(symbol);
-            if is_removed && !is_delisted && !is_mirrored {
+            if is_removed && !state.is_delisted(symbol) && !is_mirrored {
                 let is_contract = state.contracts.contains_key(symbol);
                 let table = if is_contract { "[[contract]]" } else { "[[instrument]]" };
                 self.add(table, symbol.as_str(), "delist it through the admin API");

@@ -109,3 +109,25 @@ def test_what_the_admin_api_or_the_demo_has_added_is_not_named(binary, tmp_path,
         exchange.restart()
     assert "still in force" not in capfd.readouterr().err
     assert "still in force" not in run(binary, "config", "plan", "--config", file, "--data", tmp_path / "data")
+
+
+def test_a_deleted_instrument_in_a_break_is_named_until_it_is_delisted(binary, tmp_path, capfd):
+    def is_named_after(*request):
+        """In the plan, and at the start."""
+        with serve(binary, tmp_path / "data", "--config", file) as exchange:
+            admin = Admin.of_demo(exchange.env)
+            admin.call(*request)
+            admin.call("POST", "snapshot")
+        plan = run(binary, "config", "plan", "--config", file, "--data", tmp_path / "data")
+        capfd.readouterr()
+        with serve(binary, tmp_path / "data", "--config", file):
+            pass
+        return ["[[instrument]] BOLT" in text for text in (plan, capfd.readouterr().err)]
+
+    file = tmp_path / "exchange.toml"
+    file.write_text(text_with(tables='[[instrument]]\nsymbols = ["BOLT"]\nquote = "USD"'))
+    with serve(binary, tmp_path / "data", "--config", file):
+        file.write_text(text_with())
+    assert is_named_after("PUT", "instruments/BOLT/status", {"status": "BREAK"}) == [True, True]
+    assert is_named_after("POST", "instruments/BOLT/delist", {}) == [False, False]
+    assert is_named_after("PUT", "instruments/BOLT/status", {"status": "TRADING"}) == [True, True]

@@ -14,8 +14,8 @@ use protocol::price_model::{PriceModel, PriceModelSet};
 use protocol::short_sales::{LendingTerms, LendingTermsSet, MarginRates};
 use protocol::trading_day::TradingDay;
 use protocol::{
-    AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId, KeyKind, Price,
-    RateLimitInterval, RateLimitKind,
+    AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId,
+    InstrumentStatus, KeyKind, Price, RateLimitInterval, RateLimitKind,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -85,6 +85,8 @@ pub struct VenueState {
     pub configuration: BTreeMap<u64, FieldChecksums>,
     /// A state that begins with saved read models lacks the trades before them.
     last_trades: BTreeMap<Symbol, Price>,
+    /// They have the status BREAK, which a calendar or an operator can give to others too.
+    delisted: BTreeSet<Symbol>,
     /// It lacks the stocks that have the default terms.
     lending: BTreeMap<Symbol, LendingTerms>,
     /// The assets that each account owes.
@@ -119,6 +121,10 @@ impl VenueState {
         }
         let has_moved = day.previous.close != self.instruments.get(symbol)?.reference_price;
         (last_trade.is_some() || has_moved).then_some(day.previous.close)
+    }
+
+    pub fn is_delisted(&self, symbol: &Symbol) -> bool {
+        self.delisted.contains(symbol)
     }
 
     pub fn lending_terms(&self, stock: &Symbol) -> LendingTerms {
@@ -158,6 +164,7 @@ impl VenueState {
             Event::InstrumentDefined(event) => {
                 self.symbols.insert(event.instrument, event.definition.symbol);
                 self.instruments.insert(event.definition.symbol, event.definition);
+                self.end_delisting(event.instrument, event.definition.status);
                 let terms = self.new_contracts.remove(&event.instrument);
                 self.contracts.extend(terms.map(|it| (event.definition.symbol, it)));
             }
@@ -173,6 +180,10 @@ impl VenueState {
                 if let Some(definition) = definition {
                     definition.status = event.status;
                 }
+                self.end_delisting(event.instrument, event.status);
+            }
+            Event::InstrumentDelisted(event) => {
+                self.delisted.extend(self.symbols.get(&event.instrument));
             }
             Event::AccountDefined(event) => {
                 let (id, trade_group) = (event.account, event.trade_group);
@@ -263,6 +274,15 @@ impl VenueState {
                 self.transfers.insert(event.transfer, *event);
             }
             _ => {}
+        }
+    }
+
+    /// Any status but BREAK lists an instrument again.
+    fn end_delisting(&mut self, instrument: InstrumentId, status: InstrumentStatus) {
+        if status != InstrumentStatus::Break
+            && let Some(symbol) = self.symbols.get(&instrument)
+        {
+            self.delisted.remove(symbol);
         }
     }
 
