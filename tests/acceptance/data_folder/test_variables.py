@@ -41,6 +41,8 @@ def proxied():
         ({"no_proxy": "a.test", "NO_PROXY": "b.test"}, "a.test,127.0.0.1 b.test,127.0.0.1"),
         ({"no_proxy": "127.0.0.1,a.test"}, "127.0.0.1,a.test None"),
         ({"no_proxy": "*"}, "* None"),
+        ({"no_proxy": "a.test;<local>;$(a)"}, "a.test,127.0.0.1 a.test,127.0.0.1"),
+        ({"no_proxy": "127.0.0.1;a.test"}, "127.0.0.1,a.test 127.0.0.1,a.test"),
     ],
 )
 def test_each_loader_bypasses_the_proxy_and_keeps_the_users_list(binary, tmp_path, proxied, name, own, expected):
@@ -52,10 +54,15 @@ def test_each_loader_bypasses_the_proxy_and_keeps_the_users_list(binary, tmp_pat
 
 
 @pytest.mark.parametrize("name", KINDS)
-def test_a_list_that_the_exchange_does_not_know_or_cannot_repeat_is_left_alone(binary, tmp_path, proxied, name):
-    for env in [client_environment(), proxied | {"no_proxy": "<local>;$(a)"}]:
-        with serve(binary, tmp_path, *KINDS[name], env=env):
-            assert "no_proxy" not in (tmp_path / name).read_text().lower()
+def test_a_list_that_the_exchange_does_not_know_is_left_alone(binary, tmp_path, name):
+    with serve(binary, tmp_path, *KINDS[name], env=client_environment()):
+        assert "no_proxy" not in (tmp_path / name).read_text().lower()
+
+
+def test_an_entry_that_cannot_be_repeated_gets_a_warning(binary, tmp_path, proxied, capfd):
+    with serve(binary, tmp_path, env=proxied | {"no_proxy": "<local>"}):
+        assert "no_proxy=127.0.0.1\n" in (tmp_path / "exchange.env").read_text()
+    assert capfd.readouterr().err.count("no_proxy has `<local>`") == 1
 
 
 def test_the_next_step_after_the_github_action_reaches_the_exchange(binary, tmp_path, proxied):
