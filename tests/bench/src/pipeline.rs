@@ -1,7 +1,7 @@
 //! A node and its producers in one process, for the benchmarks that measure the whole pipeline.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Barrier;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -30,23 +30,19 @@ pub(crate) fn name(durability: Durability) -> &'static str {
     }
 }
 
-/// Makes a folder that is named after this process. It first removes those that an interrupted benchmark has left.
+/// Makes a temporary folder. It first removes those that an interrupted benchmark has left.
 fn folder_in(parent: &Path) -> io::Result<TempDir> {
     const PREFIX: &str = "outcry-bench-";
-    let is_running = |id: u32| platform::process::start_time(id).is_some();
-    // Some systems do not tell.
-    if is_running(std::process::id()) {
-        for entry in std::fs::read_dir(parent)?.flatten() {
-            let name = entry.file_name();
-            let rest = name.to_str().and_then(|name| name.strip_prefix(PREFIX));
-            let owner = rest.and_then(|rest| rest.split_once('-')?.0.parse().ok());
-            if owner.is_some_and(|id| !is_running(id)) {
-                // It may be another user's.
-                let _ = std::fs::remove_dir_all(entry.path());
-            }
-        }
+    let is_of_bench = |folder: &PathBuf| {
+        folder.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX))
+    };
+    for abandoned in platform::temporary::abandoned(parent).into_iter().filter(is_of_bench) {
+        // Another benchmark may be removing it too.
+        let _ = std::fs::remove_dir_all(abandoned);
     }
-    tempfile::Builder::new().prefix(&format!("{PREFIX}{}-", std::process::id())).tempdir_in(parent)
+    let folder = TempDir::with_prefix_in(PREFIX, parent)?;
+    platform::temporary::mark_as_own(folder.path())?;
+    Ok(folder)
 }
 
 /// A node's folders for one round. They are removed on drop.
