@@ -55,8 +55,9 @@ use crate::logging::banner;
 /// in `demo.env`.
 const DEMO_FOLDER: &str = "slots/demo";
 
-/// Twice the size of an order in the ring, whose last quarter is reserved for cancels.
-const RING_BYTES_PER_ORDER: u64 = 256;
+/// Three times the size of an order in the ring. Its last quarter is reserved for cancels, and the node may free the
+/// orders that were answered only after the next ones have come.
+const RING_BYTES_PER_ORDER: u64 = 384;
 
 /// A gateway that has joined the node and caught up with the log.
 pub(super) struct JoinedGateway {
