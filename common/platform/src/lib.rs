@@ -18,6 +18,7 @@ pub mod neighbors;
 pub mod nss;
 #[cfg_attr(not(target_os = "linux"), path = "no_own_clock.rs")]
 pub mod own_clock;
+pub mod paced_write;
 pub mod process;
 pub mod process_tree;
 mod real_timeouts;

@@ -244,29 +244,6 @@ fn sync_file_range(file: BorrowedFd<'_>, length: u64, flags: libc::c_uint) -> io
     check(unsafe { libc::sync_file_range(file.as_raw_fd(), 0, length.cast_signed(), flags) })
 }
 
-/// `pwrite` with [`crate::writeback::pace`], as a function pointer without a signature.
-pub(crate) fn paced_pwrite() -> Option<unsafe extern "C" fn()> {
-    type Pwrite = unsafe extern "C" fn(i32, *const libc::c_void, usize, libc::off_t) -> isize;
-    unsafe extern "C" fn pwrite(
-        file: i32,
-        bytes: *const libc::c_void,
-        length: usize,
-        offset: libc::off_t,
-    ) -> isize {
-        // SAFETY: the caller passes the arguments of `pwrite`.
-        let written = unsafe { libc::pwrite(file, bytes, length, offset) };
-        let Ok(length) = u64::try_from(written) else { return written };
-        // SAFETY: the write has succeeded, so the descriptor is open.
-        let file = unsafe { BorrowedFd::borrow_raw(file) };
-        // The failed call has set `errno`.
-        crate::writeback::pace(file, length).map_or(-1, |()| written)
-    }
-    // SAFETY: all function pointers have one size, and the library gives this one its signature back.
-    let erased = unsafe { std::mem::transmute::<Pwrite, unsafe extern "C" fn()>(pwrite) };
-    // With 32 bits, the library may have been compiled with another `off_t`.
-    cfg!(target_pointer_width = "64").then_some(erased)
-}
-
 /// The sleeps of this thread end on time. The kernel would otherwise add up to 50 µs to each.
 pub fn use_precise_sleeps() -> io::Result<()> {
     Ok(thread::set_current_timer_slack(Some(std::num::NonZeroU64::MIN))?)

@@ -68,10 +68,6 @@ pub(crate) fn finish_writeback(_file: BorrowedFd<'_>, _length: u64) -> io::Resul
     unsupported()
 }
 
-pub(crate) fn paced_pwrite() -> Option<unsafe extern "C" fn()> {
-    None
-}
-
 pub fn use_precise_sleeps() -> io::Result<()> {
     unsupported()
 }

@@ -3,11 +3,10 @@
 //! Linux keeps written data in memory for half a minute, and then writes all of it at once. A sync of the log would wait
 //! behind that burst. Nothing here makes data durable, and on other systems nothing happens.
 
-use std::cell::Cell;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::fd::{AsFd, BorrowedFd};
+use std::os::fd::AsFd;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, LazyLock};
 use std::thread;
@@ -59,30 +58,6 @@ pub fn wait(file: impl AsFd, length: u64) -> io::Result<()> {
         Err(error) if is_unavailable(&error) => Ok(()),
         finished => finished,
     }
-}
-
-/// A replacement of `pwrite` for a C library, which waits for the disk after each step. `None` on other systems.
-pub fn paced_pwrite() -> Option<unsafe extern "C" fn()> {
-    linux::paced_pwrite().filter(|_| !is_portable())
-}
-
-thread_local! {
-    /// The bytes that this thread has written through [`paced_pwrite`].
-    static PACED_BYTES: Cell<u64> = const { Cell::new(0) };
-}
-
-/// The steps that this thread has written through [`paced_pwrite`].
-pub fn paced_steps() -> u64 {
-    PACED_BYTES.get() / STEP_BYTES
-}
-
-/// Counts a write. If it completes a step, it waits until the disk has taken the file's changes, wherever they are.
-#[cfg_attr(not(target_os = "linux"), allow(dead_code))]
-pub(crate) fn pace(file: BorrowedFd<'_>, length: u64) -> io::Result<()> {
-    const WHOLE_FILE: u64 = 0;
-    let steps = paced_steps();
-    PACED_BYTES.set(PACED_BYTES.get() + length);
-    if paced_steps() == steps { Ok(()) } else { wait(file, WHOLE_FILE) }
 }
 
 /// Some sandboxes lack or forbid the call.

@@ -11,7 +11,7 @@ use rusqlite::ffi;
 /// Replaces the call with which this process's SQLite writes. Call it before a database is opened for writing.
 pub(super) fn enable() {
     static ENABLED: Once = Once::new();
-    let Some(pwrite) = platform::writeback::paced_pwrite() else { return };
+    let Some(pwrite) = platform::paced_write::replacement() else { return };
     // SAFETY: the default VFS lives as long as the process, and the replacement has the signature of both calls.
     // SQLite reads these pointers only to write a file, which no thread does before `call_once` has returned.
     ENABLED.call_once(|| unsafe {
@@ -25,21 +25,22 @@ pub(super) fn enable() {
 
 #[cfg(test)]
 mod tests {
-    use platform::writeback::{self, STEP_BYTES};
+    use platform::paced_write;
+    use platform::writeback::STEP_BYTES;
 
     use crate::database::Database;
     use crate::sqlite::Sqlite;
 
     #[test]
     fn a_large_transaction_reaches_the_disk_in_steps() {
-        if writeback::paced_pwrite().is_none() {
+        if paced_write::replacement().is_none() {
             return test_support::skip("writeback", "it needs Linux");
         }
         let folder = tempfile::tempdir().unwrap();
         let sqlite = Sqlite::open(&folder.path().join("report.db")).unwrap();
         let create = format!("CREATE TABLE large AS SELECT randomblob({})", 5 * STEP_BYTES);
         sqlite.connection.execute(&create, []).unwrap();
-        assert!(writeback::paced_steps() >= 5);
+        assert!(paced_write::steps() >= 5);
         let check = sqlite.connection.query_row("PRAGMA integrity_check", [], |row| row.get(0));
         assert_eq!(check, Ok("ok".to_owned()));
     }
@@ -49,9 +50,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut sqlite = Sqlite::open(&folder.path().join("report.db")).unwrap();
         sqlite.prepare().unwrap();
-        let steps = writeback::paced_steps();
+        let steps = paced_write::steps();
         let create = format!("CREATE TEMP TABLE large AS SELECT randomblob({})", 5 * STEP_BYTES);
         sqlite.connection.execute(&create, []).unwrap();
-        assert_eq!(writeback::paced_steps(), steps);
+        assert_eq!(paced_write::steps(), steps);
     }
 }
