@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use feed::update::{Listing, MarketUpdate};
 use protocol::calendar::TradingCalendar;
-use protocol::{InstrumentStatus, MINUTE_NS, Stamp};
+use protocol::{DAY_NS, InstrumentStatus, MINUTE_NS, Stamp};
 
 use crate::sessions::{DAILY_NS_MIN, Sessions, is_daily_or_longer, last_time};
 
 /// The sample has the times of the first candles, or of the first minutes with trades.
 const SAMPLE_MAX: usize = 2_000;
+const MONTH_NS_MIN: u64 = 27 * DAY_NS;
 
 #[derive(Debug, Clone)]
 pub struct SessionFit {
@@ -30,8 +31,8 @@ pub struct SessionFit {
     pub sample: Vec<Range<Stamp>>,
     /// The last time that is played.
     pub(crate) last: Option<Stamp>,
-    /// The daily and longer candles that begin on a weekend. A holiday tells nothing, because a week can begin on one.
-    closed_starts: u64,
+    /// The daily and longer candles that begin on a date on which such a candle should not.
+    odd_starts: u64,
     minute: Option<u64>,
     day: Day,
 }
@@ -60,7 +61,7 @@ impl SessionFit {
 
     /// Dates that are read a day early make candles begin on Sundays.
     pub(crate) fn best(candidates: Vec<SessionFit>) -> Option<SessionFit> {
-        candidates.into_iter().min_by_key(|fit| fit.closed_starts)
+        candidates.into_iter().min_by_key(|fit| fit.odd_starts)
     }
 
     fn new(sessions: Sessions) -> SessionFit {
@@ -74,15 +75,22 @@ impl SessionFit {
             has_cut_candles: false,
             sample: Vec::new(),
             last: None,
-            closed_starts: 0,
+            odd_starts: 0,
             minute: None,
             day: Day::default(),
         }
     }
 
-    fn is_weekend(&self, date: u32) -> bool {
+    /// A month begins on its 1st, a week also on a holiday, and a day only if it has trading.
+    fn is_odd_start(&self, length_ns: u64) -> bool {
+        let Day { date, is_open, .. } = self.day;
+        if length_ns >= MONTH_NS_MIN {
+            let (_, _, day_of_month) = protocol::date::date(date.into());
+            return day_of_month != 1;
+        }
         let mut entries = self.sessions.calendar.entries_on(date.into());
-        !self.day.is_open && entries.all(|entry| entry.status != InstrumentStatus::Trading)
+        let is_weekend = entries.all(|entry| entry.status != InstrumentStatus::Trading);
+        !is_open && (is_weekend || length_ns < 2 * DAY_NS)
     }
 
     pub(crate) fn follow(&mut self, update: &MarketUpdate) {
@@ -103,7 +111,7 @@ impl SessionFit {
             self.day = Day { date, is_open, ..Day::default() };
         }
         let is_long = is_daily_or_longer(open, until);
-        self.closed_starts += u64::from(is_long && self.is_weekend(date));
+        self.odd_starts += u64::from(is_long && self.is_odd_start(until.0 - open.0));
         if let Some(played) = played {
             self.inside += 1;
             self.day.has_played_data = true;

@@ -3,6 +3,7 @@
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
 
+import pytest
 from support.lockstep import backtest
 
 
@@ -16,3 +17,18 @@ def test_a_holiday_on_a_monday_does_not_move_weekly_candles_that_begin_at_the_op
         report = test.finish()
     assert not [warning for warning in report["warnings"] if "time zone" in warning]
     assert report["from"] == first.timestamp() * 1000
+
+
+@pytest.mark.parametrize(
+    "dates",
+    [[(2025, month, 1) for month in range(1, 13)], [(2024, 1, day) for day in range(16, 20)]],
+    ids=["months", "days after a holiday"],
+)
+def test_candles_that_begin_at_another_midnight_do_not_play_a_day_early(binary, tmp_path, dates):
+    starts = [datetime(*date, tzinfo=ZoneInfo("Europe/Berlin")) for date in dates]
+    path = tmp_path / "ACME.csv"
+    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *(f"{start},50,51,49,50,9000" for start in starts)]))
+    with backtest(binary, path, "--stocks") as test:
+        report = test.finish()
+    assert report["from"] > starts[0].timestamp() * 1000
+    assert not [warning for warning in report["warnings"] if "left out" in warning]
