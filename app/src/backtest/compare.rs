@@ -65,7 +65,8 @@ pub(super) fn options_of_run(options: &Backtest, folder: &Path, run: usize) -> R
 }
 
 pub(super) fn write_result(outcome: &Outcome, folder: &Path, run: usize) -> Result<()> {
-    Ok(fs::write(result_file(folder, run), RunResult::of(outcome).0.to_string())?)
+    let result = RunResult::of(outcome, folder.join(RECORDING).exists());
+    Ok(fs::write(result_file(folder, run), result.0.to_string())?)
 }
 
 /// Runs all combinations, and returns the exit code.
@@ -121,8 +122,11 @@ fn convert_recording(options: &Backtest, to: &Path) -> Result<()> {
     let recording = Recording::open(&markets.market, &reading)?;
     recording.warnings().iter().for_each(|warning| notice(warning));
     // The compact format has no dividends or splits, and does not say whether the times had a zone.
-    let loses_warnings =
-        recording.unadjusted_note().is_some() || (options.stocks && recording.has_local_times());
+    let is_converted =
+        (0..recording.listings().len()).any(|listing| recording.may_hide_actions(listing));
+    let loses_warnings = is_converted
+        || recording.unadjusted_note().is_some()
+        || (options.stocks && recording.has_local_times());
     if recording.has_paths_in_its_updates() || loses_warnings {
         return Ok(());
     }

@@ -188,9 +188,10 @@ def test_a_converted_file_does_not_pass_for_one_without_dividends(binary, tmp_pa
     assert "show nothing" not in info
 
     # A comparison converts its files again.
-    for path in [converted, original]:
-        report = tmp_path / f"{path.name}.json"
-        flags = ["--stocks", "--adjust", *FUNDS, "--lockstep", "--seeds", "2", "--json", report]
+    plain = write(tmp_path, [(day, 50) for day in DAYS], name="ACME-1d")
+    for path, adjust in [(converted, ["--adjust"]), (original, ["--adjust"]), (converted, []), (plain, [])]:
+        report = tmp_path / "comparison.json"
+        flags = ["--stocks", *adjust, *FUNDS, "--lockstep", "--seeds", "2", "--json", report]
         subprocess.run([binary, "backtest", path, *flags, "--", "true"], cwd=tmp_path, check=False)
         warnings = " ".join(json.loads(report.read_text())["runs"][0]["warnings"])
         assert "no fills" in warnings

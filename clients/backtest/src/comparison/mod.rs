@@ -114,11 +114,12 @@ impl Runs {
 pub struct RunResult(pub Value);
 
 impl RunResult {
-    pub fn of(outcome: &Outcome) -> RunResult {
+    /// With `has_own_conversion`, the comparison has converted the user's files, and has found no dividends in them.
+    pub fn of(outcome: &Outcome, has_own_conversion: bool) -> RunResult {
         let mut json = json::run(outcome);
         let warnings = outcome.all_warnings().chain(outcome.summary.caveats());
-        // A comparison converts the files itself, so its runs cannot tell whether the user's were converted.
-        json["warnings"] = warnings.filter(|warning| *warning != UNKNOWN_ACTIONS).collect();
+        let is_false = |warning: &str| has_own_conversion && warning == UNKNOWN_ACTIONS;
+        json["warnings"] = warnings.filter(|warning| !is_false(warning)).collect();
         json["total"] = json::total(outcome);
         json["hasImpossibleData"] = (!outcome.leading_warnings.is_empty()).into();
         json[SHOWN] = json!({
