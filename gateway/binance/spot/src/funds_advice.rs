@@ -35,7 +35,7 @@ pub(crate) fn funds_advice(
              later. `outcry explain` gives the figures"
         ),
         RejectReason::InsufficientBalance if side == Side::Sell => for_sale(instrument),
-        RejectReason::InsufficientBalance => for_purchase(definition, kind, may_sell_short),
+        RejectReason::InsufficientBalance => for_purchase(instrument, kind, may_sell_short),
         _ => return None,
     })
 }
@@ -57,17 +57,15 @@ fn for_sale(instrument: &Instrument) -> String {
     )
 }
 
-fn for_purchase(
-    definition: &InstrumentDefinition,
-    kind: OrderKind,
-    may_sell_short: bool,
-) -> String {
-    let quote = definition.quote.as_str();
+fn for_purchase(instrument: &Instrument, kind: OrderKind, may_sell_short: bool) -> String {
+    let quote = instrument.definition.quote.as_str();
     let mut advice = format!("the account lacks {quote}: {}", deposit(quote, CASH_EXAMPLE));
     if may_sell_short {
         advice += ". Cash is lent only to close a short position";
     }
-    if kind == OrderKind::Market {
+    let may_be_for_auction =
+        instrument.trades_like_stock() || instrument.definition.status.is_auction();
+    if kind == OrderKind::Market && may_be_for_auction {
         advice += ". A market buy for an auction holds funds for the highest price that it may pay, such as the upper daily \
                    limit: buy less, or send a limit order";
     }
