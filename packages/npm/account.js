@@ -222,6 +222,7 @@ export class Account {
    * @param {string} asset
    */
   async balance(asset) {
+    asset = (await this.#stock(asset))?.baseAsset ?? asset;
     const isWallet = [...(await this.server._contracts()).values()].some((it) => it.wallet === asset);
     if (!isWallet) return (await this.balances())[asset] ?? decimal(0n);
     const balances = await this.#adminBalances();

@@ -173,4 +173,6 @@ test.for(['ACME', 'ACME/USD', 'ACMEUSD'])('calls take the name %s of a recorded 
   await exchange.recall(name, 4);
   await exchange.clock.run('1h');
   expect(await exchange.debt(name)).toBe('6.00000000');
+  await exchange.order(name, 'BUY', 105, 9);
+  expect(await exchange.balance(name)).toBe('3.00000000');
 });

@@ -167,3 +167,5 @@ def test_calls_take_each_name_of_a_recorded_stock(file, name):
         exchange.recall(name, 4)
         exchange.clock.run("1h")
         assert exchange.debt(name) == 6
+        exchange.order(name, "BUY", 105, 9)
+        assert exchange.balance(name) == 3

@@ -160,6 +160,8 @@ class Account:
 
     def balance(self, asset: str) -> Decimal:
         """The total balance of an asset, free plus locked. That of a futures wallet excludes unrealized profit."""
+        if stock := self._stock(asset):
+            asset = stock.shares
         if all(it["wallet"] != asset for it in self.server._contracts().values()):
             return self.balances().get(asset, Decimal(0))
         balances = self._admin("GET", f"accounts/{escaped(self.name)}")["balances"]
