@@ -49,9 +49,14 @@ def wanted_positions(client: ccxt.binance) -> dict[str, int]:
     return {SYMBOLS[0]: sign * int(POSITION_VALUE / first[-1]), SYMBOLS[1]: -sign * int(POSITION_VALUE / second[-1])}
 
 
+def is_trading(client: ccxt.binance) -> bool:
+    markets = client.load_markets(reload=True)
+    return all(markets[symbol]["info"]["status"] == "TRADING" for symbol in SYMBOLS)
+
+
 def trade(client: ccxt.binance, ledger: Ledger) -> None:
     # An order that waits in an auction is not in the ledger yet.
-    if any(client.fetch_open_orders(symbol) for symbol in SYMBOLS):
+    if not is_trading(client) or any(client.fetch_open_orders(symbol) for symbol in SYMBOLS):
         return
     ledger.update(client)
     # The sale comes first, because its proceeds pay for the purchase.
@@ -69,7 +74,7 @@ def main() -> None:
         try:
             trade(client, ledger)
         except ccxt.ExchangeError as error:
-            # The market is closed, margin is lacking, or the shares cannot be borrowed.
+            # Margin is lacking, or the shares cannot be borrowed.
             print(f"cannot trade: {error}", flush=True)
 
 

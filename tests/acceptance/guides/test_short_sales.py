@@ -31,13 +31,14 @@ def test_the_backtest_closes_short_trades(terminal):
     positions = sorted(Decimal(symbol["position"]) for symbol in result["symbols"])
     assert positions[0] < 0 < positions[1]
     assert result["trades"] >= 2
+    assert not [warning for warning in result["warnings"] if "closed" in warning]
 
 
 def trade(client, ledger):
     try:
         BOT["trade"](client, ledger)
     except ccxt.ExchangeError as error:
-        assert "closed" in str(error) or "borrowed" in str(error), error
+        assert "borrowed" in str(error), error
 
 
 def short_stock(ledger):
