@@ -168,7 +168,7 @@ fn wait_for_end(venues: &Venues, findings: &Findings, is_stopped: impl Fn() -> b
         }
     }
     let began = Instant::now();
-    let is_waiting = || lock(&findings.books).iter().any(|book| book.usability.awaited().is_some());
+    let is_waiting = || lock(&findings.books).iter().any(|book| book.usability.is_waiting());
     while is_waiting() && began.elapsed() < END_TIMEOUT && !is_stopped() {
         thread::sleep(STOP_CHECK_INTERVAL);
     }

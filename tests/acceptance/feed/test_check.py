@@ -140,6 +140,13 @@ def test_a_feed_with_broken_trades_or_marks_is_unusable(binary, tmp_path):
         list(pool.map(run, range(len(BROKEN_FEEDS))))
 
 
+def test_trades_that_stop_do_not_pass_if_the_venue_cannot_be_asked(binary, venue, tmp_path):
+    venue.failing_path, venue.alter = "aggTrades", dropped(TRADE, keeps=lambda count: count < 10)
+    with venue.trading(has_trades=True):
+        status, [line], _ = check(binary, tmp_path, venue.urls, ["binance"])
+    assert status == 3 and "NOT CHECKED" in line and "HTTP 404" in line, line
+
+
 def test_ids_that_need_not_be_consecutive_pass(binary, venue, tmp_path):
     venue.alter = altered(TRADE, with_id(lambda number: number * 1000))
     with venue.trading(has_trades=True):

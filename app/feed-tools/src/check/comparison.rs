@@ -190,13 +190,13 @@ impl Comparison {
         if let (2.., Some(problem)) = (self.snapshots, &self.problem) {
             details += &format!("; it needed {} snapshots itself ({problem})", self.snapshots);
         }
+        if let Some(error) = &self.usability.trade_request_error {
+            let reason = format!(
+                "no trade came at the end, and the request for the venue's last trade failed: {error}"
+            );
+            return (Verdict::NotChecked, reason);
+        }
         if !self.usability.has_trades() {
-            if let Some(error) = &self.usability.trade_request_error {
-                let reason = format!(
-                    "no trade came, and the request for the venue's last trade failed: {error}"
-                );
-                return (Verdict::NotChecked, reason);
-            }
             details += "; no trade came";
         }
         (Verdict::Agrees, details)

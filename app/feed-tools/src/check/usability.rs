@@ -32,7 +32,7 @@ pub(super) struct Usability {
     marks_at_end: Option<u64>,
     /// The venue's time of the newest trade that its REST API had at the end.
     venue_trade_ns: Option<u64>,
-    /// Why the REST API could not be asked for that.
+    /// Why the REST API could not be asked for that. A later trade clears it, because that shows a working stream too.
     pub(super) trade_request_error: Option<String>,
 }
 
@@ -75,6 +75,7 @@ impl Usability {
         let price = Decimal { digits: trade.price.into(), places: trade.scales.price };
         self.trades.add(trade.quantity > 0 && is_plausible(price, source));
         self.last_trade = Some(*trade);
+        self.trade_request_error = None;
         self.trade_ids.add(trade, has_consecutive_ids);
     }
 
@@ -154,6 +155,10 @@ impl Usability {
             }
         }
         None
+    }
+
+    pub(super) fn is_waiting(&self) -> bool {
+        self.trade_request_error.is_some() || self.awaited().is_some()
     }
 
     fn lacks_trade(&self, usable_since_ns: u64) -> bool {
