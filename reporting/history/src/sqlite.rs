@@ -170,6 +170,10 @@ fn failure(database: &str, error: &Cause) -> Error {
         Some(ErrorCode::NotADatabase | ErrorCode::DatabaseCorrupt) => {
             ("move the file away; another one is filled from the log", false)
         }
+        // SQLite has no error code for it.
+        _ if error.to_string().contains("already exists") => {
+            ("this version needs that name, so rename yours", false)
+        }
         _ => ("this is a bug, or the tables were changed by hand", false),
     };
     let cause = format!("{error}: {next}");

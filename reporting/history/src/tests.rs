@@ -109,6 +109,18 @@ fn rows_from_before_futures_are_read_alike_before_and_after_their_migration() {
 }
 
 #[test]
+fn a_users_table_with_the_name_of_a_new_one_gets_advice_that_works() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = at_version(folder.path(), 4);
+    let connection = Connection::open(&path).unwrap();
+    connection.execute_batch("CREATE TABLE loans (mine TEXT)").unwrap();
+    let error = Sqlite::open(&path).unwrap().prepare().unwrap_err().to_string();
+    assert!(error.contains("loans") && error.contains("rename"), "{error}");
+    connection.execute_batch("ALTER TABLE loans RENAME TO my_loans").unwrap();
+    Sqlite::open(&path).unwrap().prepare().unwrap();
+}
+
+#[test]
 fn the_file_of_another_program_stays_as_it_is() {
     let folder = tempfile::tempdir().unwrap();
     let (foreign, text) = (folder.path().join("foreign.db"), folder.path().join("text"));
