@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use feed::update::{Listing, MarketUpdate};
 use protocol::calendar::TradingCalendar;
-use protocol::{DAY_NS, InstrumentStatus, MINUTE_NS, Stamp};
+use protocol::{DAY_NS, InstrumentStatus, MINUTE_NS, SECOND_NS, Stamp};
 
-use crate::sessions::{DAILY_NS_MIN, Sessions, is_daily_or_longer, last_time};
+use crate::sessions::{DAILY_NS_MIN, Sessions, foreign_date, is_daily_or_longer, last_time};
 
 /// The sample has the times of the first candles, or of the first minutes with trades.
 const SAMPLE_MAX: usize = 2_000;
@@ -81,16 +81,29 @@ impl SessionFit {
         }
     }
 
-    /// A month begins on its 1st, a week also on a holiday, and a day only if it has trading.
-    fn is_odd_start(&self, length_ns: u64) -> bool {
+    /// A week may begin on a holiday, and a day only if it has trading.
+    fn is_odd_start(&self, open: Stamp, length_ns: u64) -> bool {
         let Day { date, is_open, .. } = self.day;
+        if !self.sessions.has_foreign_dates && self.is_scheduled_time(open) {
+            return false;
+        }
         if length_ns >= MONTH_NS_MIN {
+            // A month's row can have any date, so only the 1st speaks against another zone's midnight.
             let (_, _, day_of_month) = protocol::date::date(date.into());
-            return day_of_month != 1;
+            return date != foreign_date(open) && day_of_month != 1;
         }
         let mut entries = self.sessions.calendar.entries_on(date.into());
         let is_weekend = entries.all(|entry| entry.status != InstrumentStatus::Trading);
         !is_open && (is_weekend || length_ns < 2 * DAY_NS)
+    }
+
+    /// Some sources give a candle the time of the open or the close.
+    fn is_scheduled_time(&self, time: Stamp) -> bool {
+        let calendar = &self.sessions.calendar;
+        let offset_ns = i64::from(calendar.offset_minutes_at(time)) * MINUTE_NS.cast_signed();
+        let second = time.0.saturating_add_signed(offset_ns) % DAY_NS / SECOND_NS;
+        let mut entries = calendar.entries_on(calendar.local_date(time).into());
+        entries.any(|entry| u64::from(entry.second) == second)
     }
 
     pub(crate) fn follow(&mut self, update: &MarketUpdate) {
@@ -111,7 +124,7 @@ impl SessionFit {
             self.day = Day { date, is_open, ..Day::default() };
         }
         let is_long = is_daily_or_longer(open, until);
-        self.odd_starts += u64::from(is_long && self.is_odd_start(until.0 - open.0));
+        self.odd_starts += u64::from(is_long && self.is_odd_start(open, until.0 - open.0));
         if let Some(played) = played {
             self.inside += 1;
             self.day.has_played_data = true;

@@ -66,7 +66,7 @@ impl Sessions {
         // A file that has only dates is read as UTC.
         let is_foreign = self.has_foreign_dates || open.0.is_multiple_of(DAY_NS);
         if is_foreign && is_daily_or_longer(open, until) {
-            return ((open.0 + OFFSET_NS_MAX) / DAY_NS) as u32;
+            return foreign_date(open);
         }
         self.calendar.local_date(open)
     }
@@ -99,6 +99,11 @@ impl Sessions {
     pub fn trading_ns(&self, from: Stamp, until: Stamp) -> u64 {
         length_ns(self.calendar.sessions(from, until))
     }
+}
+
+/// The date that begins at this time in some zone.
+pub(crate) fn foreign_date(midnight: Stamp) -> u32 {
+    ((midnight.0 + OFFSET_NS_MAX) / DAY_NS) as u32
 }
 
 pub(crate) fn is_daily_or_longer(open: Stamp, until: Stamp) -> bool {

@@ -6,6 +6,8 @@ from zoneinfo import ZoneInfo
 import pytest
 from support.lockstep import backtest
 
+MONTH_ENDS = [(2024, 1, 31), (2024, 2, 29), (2024, 3, 28), (2024, 4, 30), (2024, 5, 31), (2024, 6, 28)]
+
 
 def test_a_holiday_on_a_monday_does_not_move_weekly_candles_that_begin_at_the_open(binary, tmp_path):
     # The exchange was closed on 2023-02-20.
@@ -21,8 +23,13 @@ def test_a_holiday_on_a_monday_does_not_move_weekly_candles_that_begin_at_the_op
 
 @pytest.mark.parametrize(
     "dates",
-    [[(2025, month, 1) for month in range(1, 13)], [(2024, 1, day) for day in range(16, 20)]],
-    ids=["months", "days after a holiday"],
+    [
+        [(2025, month, 1) for month in range(1, 13)],
+        MONTH_ENDS,
+        [(2024, 1, 2), (2024, 2, 1), (2024, 3, 1), (2024, 4, 2), (2024, 5, 2), (2024, 6, 3)],
+        [(2024, 1, day) for day in range(16, 20)],
+    ],
+    ids=["months", "month ends", "first trading days", "days after a holiday"],
 )
 def test_candles_that_begin_at_another_midnight_do_not_play_a_day_early(binary, tmp_path, dates):
     starts = [datetime(*date, tzinfo=ZoneInfo("Europe/Berlin")) for date in dates]
@@ -32,3 +39,16 @@ def test_candles_that_begin_at_another_midnight_do_not_play_a_day_early(binary, 
         report = test.finish()
     assert report["from"] > starts[0].timestamp() * 1000
     assert not [warning for warning in report["warnings"] if "left out" in warning]
+
+
+@pytest.mark.parametrize("time", [(0, 0), (9, 30), (16, 0)], ids=["midnight", "open", "close"])
+@pytest.mark.parametrize(
+    "dates", [MONTH_ENDS, [(2024, 1, day) for day in range(15, 19)]], ids=["month ends", "days from a holiday"]
+)
+def test_candles_at_a_time_of_the_calendar_keep_their_dates(binary, tmp_path, dates, time):
+    starts = [datetime(*date, *time, tzinfo=ZoneInfo("America/New_York")) for date in dates]
+    path = tmp_path / "ACME.csv"
+    path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *(f"{start},50,51,49,50,9000" for start in starts)]))
+    with backtest(binary, path, "--stocks") as test:
+        report = test.finish()
+    assert not [warning for warning in report["warnings"] if "time zone" in warning]
