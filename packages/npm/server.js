@@ -170,10 +170,10 @@ export class Running {
   }
 
   async #checkCanSellShort() {
-    const stocks = await this._stocks();
-    // A recording's symbols are stocks only if the exchange was started with short sales.
+    const lendable = await this.#lendableSymbols();
+    // A recording's stocks are lent only if the exchange was started with short sales.
     const recorded = await this._recordedSymbols();
-    if (recorded.length > 0 ? recorded.some((symbol) => stocks.has(symbol)) : stocks.size > 0) return;
+    if (recorded.length > 0 ? recorded.some((symbol) => lendable.has(symbol)) : lendable.size > 0) return;
     throw new RangeError(
       'this market has no stock that can be sold short: start it with stocks: true and shortSales: true',
     );
@@ -192,7 +192,7 @@ export class Running {
   }
 
   async _isStockExchange() {
-    const { size } = await this._stocks();
+    const { size } = await this.#lendableSymbols();
     return size > 0 && size === (await this._instruments()).length;
   }
 
@@ -272,13 +272,21 @@ export class Running {
    */
   async _stocks() {
     if (this.#stocks) return this.#stocks;
-    const names = new Set((await this._instruments()).filter((known) => known.isStock).map((known) => known.symbol));
+    const names = await this.#lendableSymbols();
+    // Without short sales, a recorded stock is a pair with trading days. A contract may have a pair's symbol.
+    if ((await this._contracts()).size === 0) {
+      for (const known of await this._instruments()) if (known.tradingDay) names.add(known.symbol);
+    }
     if (names.size === 0) return new Map();
     // Request weight is counted per connection, and no test should have to share it.
     /** @type {{ symbols: Stock[] }} */
     const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', { connection: 'close' });
     const stocks = symbols.filter((known) => names.has(known.symbol));
     return (this.#stocks = new Map(stocks.map((stock) => [stock.symbol, stock])));
+  }
+
+  async #lendableSymbols() {
+    return new Set((await this._instruments()).filter((known) => known.isStock).map((known) => known.symbol));
   }
 
   _secondCounterparty() {

@@ -161,6 +161,16 @@ test('a recorded stock is lent only with the option', async () => {
   expect((await exchange.position('ACME')).quantity).toBe('-10.00000000');
 });
 
+test.for(['ACME', 'ACME/USD', 'ACMEUSD'])('a recorded stock has the name %s without short sales too', async (name) => {
+  const server = await start({ stocks: true, market: recording() });
+  const exchange = await server.exchange();
+  await exchange.clock.run('49h');
+  await exchange.order('ACMEUSD', 'BUY', 105, 7);
+  expect(await exchange.balance(name)).toBe('7.00000000');
+  expect((await exchange.position(name)).quantity).toBe('7.00000000');
+  expect(await exchange.fills(name)).toHaveLength(1);
+});
+
 test.for(['ACME', 'ACME/USD', 'ACMEUSD'])('calls take the name %s of a recorded stock', async (name) => {
   const server = await start({ ...OPTIONS, market: recording() });
   const exchange = await server.exchange();

@@ -156,6 +156,14 @@ def test_a_recorded_stock_is_lent_only_with_the_option(file):
 
 
 @pytest.mark.parametrize("name", ["ACME", "ACME/USD", "ACMEUSD"])
+def test_a_recorded_stock_has_its_names_without_short_sales_too(file, name):
+    with Server(stocks=True, market=file) as server, server.exchange() as exchange:
+        exchange.clock.run("49h")
+        exchange.order("ACMEUSD", "BUY", 105, 7)
+        assert (exchange.balance(name), exchange.position(name)["quantity"], len(exchange.fills(name))) == (7, 7, 1)
+
+
+@pytest.mark.parametrize("name", ["ACME", "ACME/USD", "ACMEUSD"])
 def test_calls_take_each_name_of_a_recorded_stock(file, name):
     with Server(stocks=True, short_sales=True, market=file) as server, server.exchange() as exchange:
         exchange.clock.run("49h")

@@ -103,9 +103,15 @@ class Running:
             self._known_instruments = self._admin("GET", "instruments")
         return self._known_instruments
 
+    def _lendable_symbols(self) -> set[str]:
+        return {known["symbol"] for known in self._instruments() if known.get("isStock")}
+
     def _stocks(self) -> Mapping[str, Stock]:
         """The stocks, by their symbols."""
-        symbols = {known["symbol"] for known in self._instruments() if known.get("isStock")}
+        symbols = self._lendable_symbols()
+        # Without short sales, a recorded stock is a pair with trading days. A contract may have a pair's symbol.
+        if not self._contracts():
+            symbols |= {known["symbol"] for known in self._instruments() if "tradingDay" in known}
         if not symbols:
             return {}
         if self._known_stocks is None:
@@ -162,9 +168,9 @@ class Running:
         may_sell_short = self._has_short_sales if short_sales is None else short_sales
         if not may_sell_short:
             return False
-        # A recording's symbols are stocks only if the exchange was started with short sales.
-        traded = self._others._recorded_symbols() or self._stocks()
-        if not any(symbol in self._stocks() for symbol in traded):
+        # A recording's stocks are lent only if the exchange was started with short sales.
+        lendable = self._lendable_symbols()
+        if lendable.isdisjoint(self._others._recorded_symbols() or lendable):
             raise ValueError(
                 "this market has no stock that can be sold short: start it with stocks=True and short_sales=True"
             )
@@ -182,7 +188,7 @@ class Running:
         return cash if may_sell_short else {**shares, **cash}
 
     def _is_stock_exchange(self) -> bool:
-        return 0 < len(self._stocks()) == len(self._instruments())
+        return 0 < len(self._lendable_symbols()) == len(self._instruments())
 
     def _program(self) -> str:
         return os.fspath(binary())
