@@ -155,6 +155,13 @@ fn create_if_missing(path: &Path) -> io::Result<()> {
 
 fn failure(database: &str, error: &Cause) -> Error {
     let database = database.to_owned();
+    // SQLite has no error code for a name that is taken.
+    if let Cause::SqlInputError { msg, .. } | Cause::SqliteFailure(_, Some(msg)) = error
+        && msg.contains("already")
+    {
+        let cause = format!("{msg}: this version needs that name, so rename yours");
+        return Error::Rejected { database, cause };
+    }
     let (next, is_passing) = match error.sqlite_error_code() {
         Some(ErrorCode::DiskFull) => ("make room; the exchange's log keeps what is missing", true),
         Some(ErrorCode::ReadOnly | ErrorCode::PermissionDenied) => {
@@ -169,10 +176,6 @@ fn failure(database: &str, error: &Cause) -> Error {
         }
         Some(ErrorCode::NotADatabase | ErrorCode::DatabaseCorrupt) => {
             ("move the file away; another one is filled from the log", false)
-        }
-        // SQLite has no error code for it.
-        _ if error.to_string().contains("already exists") => {
-            ("this version needs that name, so rename yours", false)
         }
         _ => ("this is a bug, or the tables were changed by hand", false),
     };

@@ -116,6 +116,7 @@ fn a_users_table_with_the_name_of_a_new_one_gets_advice_that_works() {
     connection.execute_batch("CREATE TABLE loans (mine TEXT)").unwrap();
     let error = Sqlite::open(&path).unwrap().prepare().unwrap_err().to_string();
     assert!(error.contains("loans") && error.contains("rename"), "{error}");
+    assert!(!error.contains("CREATE"), "{error}");
     connection.execute_batch("ALTER TABLE loans RENAME TO my_loans").unwrap();
     Sqlite::open(&path).unwrap().prepare().unwrap();
 }
