@@ -31,8 +31,8 @@ pub struct SessionFit {
     pub sample: Vec<Range<Stamp>>,
     /// The last time that is played.
     pub(crate) last: Option<Stamp>,
-    /// The daily and longer candles that begin on a date on which such a candle should not.
-    odd_starts: u64,
+    /// The sum of [`SessionFit::oddness`] over the daily and longer candles.
+    total_oddness: u64,
     minute: Option<u64>,
     day: Day,
 }
@@ -61,7 +61,7 @@ impl SessionFit {
 
     /// Dates that are read a day early make candles begin on Sundays.
     pub(crate) fn best(candidates: Vec<SessionFit>) -> Option<SessionFit> {
-        candidates.into_iter().min_by_key(|fit| fit.odd_starts)
+        candidates.into_iter().min_by_key(|fit| fit.total_oddness)
     }
 
     fn new(sessions: Sessions) -> SessionFit {
@@ -75,35 +75,37 @@ impl SessionFit {
             has_cut_candles: false,
             sample: Vec::new(),
             last: None,
-            odd_starts: 0,
+            total_oddness: 0,
             minute: None,
             day: Day::default(),
         }
     }
 
-    /// A week may begin on a holiday, and a day only if it has trading.
-    fn is_odd_start(&self, open: Stamp, length_ns: u64) -> bool {
+    /// How much the start of a daily or longer candle speaks against this reading of the dates.
+    fn oddness(&self, open: Stamp, length_ns: u64) -> u64 {
         let Day { date, is_open, .. } = self.day;
-        if !self.sessions.has_foreign_dates && self.is_scheduled_time(open) {
-            return false;
-        }
-        if length_ns >= MONTH_NS_MIN {
-            // A month's row can have any date, so only the 1st speaks against another zone's midnight.
-            let (_, _, day_of_month) = protocol::date::date(date.into());
-            return date != foreign_date(open) && day_of_month != 1;
-        }
-        let mut entries = self.sessions.calendar.entries_on(date.into());
-        let is_weekend = entries.all(|entry| entry.status != InstrumentStatus::Trading);
-        !is_open && (is_weekend || length_ns < 2 * DAY_NS)
-    }
-
-    /// Some sources give a candle the time of the open or the close.
-    fn is_scheduled_time(&self, time: Stamp) -> bool {
         let calendar = &self.sessions.calendar;
-        let offset_ns = i64::from(calendar.offset_minutes_at(time)) * MINUTE_NS.cast_signed();
-        let second = time.0.saturating_add_signed(offset_ns) % DAY_NS / SECOND_NS;
-        let mut entries = calendar.entries_on(calendar.local_date(time).into());
-        entries.any(|entry| u64::from(entry.second) == second)
+        let offset_ns = i64::from(calendar.offset_minutes_at(open)) * MINUTE_NS.cast_signed();
+        let second = (open.0.saturating_add_signed(offset_ns) % DAY_NS / SECOND_NS) as u32;
+        let entries = calendar.used_entries();
+        // Some sources give a candle the time of the open or the close.
+        let is_scheduled =
+            !self.sessions.has_foreign_dates && entries.iter().any(|entry| entry.second == second);
+        if length_ns < MONTH_NS_MIN {
+            let mut of_weekday = calendar.entries_on(date.into());
+            let is_weekend = of_weekday.all(|entry| entry.status != InstrumentStatus::Trading);
+            // A week may begin on a holiday.
+            let is_daily = length_ns < 2 * DAY_NS;
+            return u64::from(!is_open && (is_weekend || (is_daily && !is_scheduled)));
+        }
+        if is_scheduled {
+            return 0;
+        }
+        // Not every file dates a month on its 1st, so the evening counts too: it is midnight further east.
+        let is_evening =
+            date != foreign_date(open) && entries.iter().all(|entry| entry.second < second);
+        let (_, _, day_of_month) = protocol::date::date(date.into());
+        u64::from(day_of_month != 1) + u64::from(is_evening)
     }
 
     pub(crate) fn follow(&mut self, update: &MarketUpdate) {
@@ -124,7 +126,9 @@ impl SessionFit {
             self.day = Day { date, is_open, ..Day::default() };
         }
         let is_long = is_daily_or_longer(open, until);
-        self.odd_starts += u64::from(is_long && self.is_odd_start(open, until.0 - open.0));
+        if is_long {
+            self.total_oddness += self.oddness(open, until.0 - open.0);
+        }
         if let Some(played) = played {
             self.inside += 1;
             self.day.has_played_data = true;

@@ -41,12 +41,23 @@ def test_candles_that_begin_at_another_midnight_do_not_play_a_day_early(binary, 
     assert not [warning for warning in report["warnings"] if "left out" in warning]
 
 
-@pytest.mark.parametrize("time", [(0, 0), (9, 30), (16, 0)], ids=["midnight", "open", "close"])
-@pytest.mark.parametrize(
-    "dates", [MONTH_ENDS, [(2024, 1, day) for day in range(15, 19)]], ids=["month ends", "days from a holiday"]
-)
-def test_candles_at_a_time_of_the_calendar_keep_their_dates(binary, tmp_path, dates, time):
-    starts = [datetime(*date, *time, tzinfo=ZoneInfo("America/New_York")) for date in dates]
+DAYS_FROM_HOLIDAY = [(2024, 1, day) for day in range(15, 19)]
+FIRST_DAYS = [(2024, 7, 1), (2024, 8, 1), (2024, 9, 3), (2024, 10, 1)]
+LOCAL_TIMES = {
+    "month ends at midnight": MONTH_ENDS,
+    "month ends at the open": [(*date, 9, 30) for date in MONTH_ENDS],
+    "month ends at the close": [(*date, 16) for date in MONTH_ENDS],
+    "a month end on a Saturday": [(2024, 7, 31, 16), (2024, 8, 31, 16), (2024, 9, 30, 16), (2024, 10, 31, 16)],
+    "a month end with an early close": [(2024, 9, 30, 16), (2024, 10, 31, 16), (2024, 11, 29, 13), (2024, 12, 31, 16)],
+    "first trading days at noon": [(*date, 12) for date in FIRST_DAYS],
+    "days from a holiday at the open": [(*date, 9, 30) for date in DAYS_FROM_HOLIDAY],
+    "days from a holiday at the close": [(*date, 16) for date in DAYS_FROM_HOLIDAY],
+}
+
+
+@pytest.mark.parametrize("times", LOCAL_TIMES.values(), ids=LOCAL_TIMES)
+def test_candles_at_a_local_time_keep_their_dates(binary, tmp_path, times):
+    starts = [datetime(*time, tzinfo=ZoneInfo("America/New_York")) for time in times]
     path = tmp_path / "ACME.csv"
     path.write_text("\n".join(["Date,Open,High,Low,Close,Volume", *(f"{start},50,51,49,50,9000" for start in starts)]))
     with backtest(binary, path, "--stocks") as test:
