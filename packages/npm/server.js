@@ -274,8 +274,9 @@ export class Running {
     if (this.#stocks) return this.#stocks;
     const names = await this.#lendableSymbols();
     // Without short sales, a recorded stock is a pair with trading days. A contract may have a pair's symbol.
-    if ((await this._contracts()).size === 0) {
-      for (const known of await this._instruments()) if (known.tradingDay) names.add(known.symbol);
+    const ofContracts = [...(await this._contracts()).values()].map((contract) => contract.apiSymbol);
+    for (const known of await this._instruments()) {
+      if (known.tradingDay && !ofContracts.includes(known.symbol)) names.add(known.symbol);
     }
     if (names.size === 0) return new Map();
     // Request weight is counted per connection, and no test should have to share it.

@@ -161,8 +161,12 @@ test('a recorded stock is lent only with the option', async () => {
   expect((await exchange.position('ACME')).quantity).toBe('-10.00000000');
 });
 
-test.for(['ACME', 'ACME/USD', 'ACMEUSD'])('a recorded stock has the name %s without short sales too', async (name) => {
-  const server = await start({ stocks: true, market: recording() });
+test.for([
+  ['ACME', { stocks: true }],
+  ['ACME/USD', { stocks: true }],
+  ['ACMEUSD', { hours: 'America/New_York,09:30-16:00' }],
+])('a recorded stock has the name %s without short sales too', async ([name, options]) => {
+  const server = await start({ ...options, market: recording() });
   const exchange = await server.exchange();
   await exchange.clock.run('49h');
   await exchange.order('ACMEUSD', 'BUY', 105, 7);

@@ -155,9 +155,10 @@ def test_a_recorded_stock_is_lent_only_with_the_option(file):
         assert exchange.position("ACME")["quantity"] == -10
 
 
+@pytest.mark.parametrize("options", [{"stocks": True}, {"hours": "America/New_York,09:30-16:00"}])
 @pytest.mark.parametrize("name", ["ACME", "ACME/USD", "ACMEUSD"])
-def test_a_recorded_stock_has_its_names_without_short_sales_too(file, name):
-    with Server(stocks=True, market=file) as server, server.exchange() as exchange:
+def test_a_recorded_stock_has_its_names_without_short_sales_too(file, name, options):
+    with Server(market=file, **options) as server, server.exchange() as exchange:
         exchange.clock.run("49h")
         exchange.order("ACMEUSD", "BUY", 105, 7)
         assert (exchange.balance(name), exchange.position(name)["quantity"], len(exchange.fills(name))) == (7, 7, 1)

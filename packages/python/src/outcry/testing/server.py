@@ -110,8 +110,8 @@ class Running:
         """The stocks, by their symbols."""
         symbols = self._lendable_symbols()
         # Without short sales, a recorded stock is a pair with trading days. A contract may have a pair's symbol.
-        if not self._contracts():
-            symbols |= {known["symbol"] for known in self._instruments() if "tradingDay" in known}
+        with_days = {known["symbol"] for known in self._instruments() if "tradingDay" in known}
+        symbols |= with_days - {contract["apiSymbol"] for contract in self._contracts().values()}
         if not symbols:
             return {}
         if self._known_stocks is None:
