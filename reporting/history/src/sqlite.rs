@@ -155,8 +155,10 @@ fn create_if_missing(path: &Path) -> io::Result<()> {
 
 fn failure(database: &str, error: &Cause) -> Error {
     let database = database.to_owned();
-    // SQLite has no error code for a name that is taken.
-    if let Cause::SqlInputError { msg, .. } | Cause::SqliteFailure(_, Some(msg)) = error
+    // SQLite has no error code of its own for a name that is taken.
+    if let Cause::SqlInputError { error: kind, msg, .. } | Cause::SqliteFailure(kind, Some(msg)) =
+        error
+        && kind.code == ErrorCode::Unknown
         && msg.contains("already")
     {
         let cause = format!("{msg}: this version needs that name, so rename yours");

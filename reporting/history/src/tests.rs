@@ -122,6 +122,15 @@ fn a_users_table_with_the_name_of_a_new_one_gets_advice_that_works() {
 }
 
 #[test]
+fn a_file_that_cannot_be_opened_is_retried_whatever_its_name() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("already exists/report.db");
+    fs::create_dir_all(&path).unwrap();
+    let error = Sqlite::open(&path).and_then(|mut database| database.prepare()).unwrap_err();
+    assert!(error.is_transient(), "{error}");
+}
+
+#[test]
 fn the_file_of_another_program_stays_as_it_is() {
     let folder = tempfile::tempdir().unwrap();
     let (foreign, text) = (folder.path().join("foreign.db"), folder.path().join("text"));
