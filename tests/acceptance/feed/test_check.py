@@ -179,6 +179,25 @@ def test_a_book_whose_updates_stop_after_a_comparison_is_unusable(binary, venue,
     assert status == 1 and "its updates have stopped" in lines[0], lines
 
 
+def test_a_stopped_book_is_unusable_even_if_the_fresh_snapshot_equals_it(binary, venue, tmp_path):
+    def books():
+        return [subscriber for subscriber in venue.subscribers if subscriber.channels]
+
+    def miss_updates():
+        followed = until(books, "a book")[0]
+        with venue.lock:
+            venue.update({100: "3"})
+            followed.is_silent = True
+            venue.update({100: "4"})
+            venue.update({100: "3"})
+        until(lambda: len(books()) > 1, "the fresh snapshot")
+        venue.update({100: "5"})
+        venue.update({100: "6"})
+
+    status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], miss_updates)
+    assert status == 1 and "its updates have stopped" in lines[0], lines
+
+
 def test_a_late_book_is_unusable(binary, venue, tmp_path):
     venue.delay_of_new = 3
     with venue.trading():

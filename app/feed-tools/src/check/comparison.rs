@@ -79,12 +79,17 @@ impl Comparison {
     pub(super) fn time_out(&mut self) {
         let Some([mut followed, mut fresh]) = self.round.take() else { return };
         let Some((_, followed)) = followed.pop_last() else { return };
-        let Some((_, fresh)) = fresh.pop_first() else { return };
-        if followed.book.update < fresh.book.update {
-            match compare(&followed, &fresh) {
-                Ok(levels) => self.agree(levels),
-                Err(difference) => self.missed_change = Some(difference),
-            }
+        let Some((_, oldest)) = fresh.pop_first() else { return };
+        if followed.book.update >= oldest.book.update {
+            return;
+        }
+        // The newest update may still be on its way to the followed feed.
+        fresh.pop_last();
+        // A book can return to an earlier state, so one equal book does not show that nothing was missed.
+        let later_difference = fresh.values().find_map(|later| compare(&followed, later).err());
+        match (compare(&followed, &oldest), later_difference) {
+            (Ok(levels), None) => self.agree(levels),
+            (Err(difference), _) | (_, Some(difference)) => self.missed_change = Some(difference),
         }
     }
 
