@@ -65,10 +65,10 @@ export class Lane {
   async listen() {
     const port = this.http ? Number(new URL(this.http).port) : 0;
     const lane = { name: this.#name, record: true, port };
-    const fixPort = Number(this.fixOrderEntry.split(':').at(-1));
-    const opened = await this.#server._admin('POST', 'lanes', { ...lane, fixPort }).catch((error) => {
-      if (!(error instanceof Refused) || fixPort === 0) throw error;
-      // FIX also takes the two ports after that one, and they may be in use.
+    const orderEntryPort = Number(this.fixOrderEntry.split(':').at(-1));
+    const opened = await this.#server._admin('POST', 'lanes', { ...lane, orderEntryPort }).catch((error) => {
+      if (!(error instanceof Refused)) throw error;
+      // Another program may have taken the FIX port. That must not fail a test that does not use FIX.
       return this.#server._admin('POST', 'lanes', lane);
     });
     this.fixOrderEntry = opened.fix?.orderEntry ?? '';

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, timeout};
 
 use crate::faults::Faults;
-use crate::lane::Lane;
+use crate::lane::{Lane, WantedFixPorts};
 use crate::rule::check::VenueNames;
 use crate::rule::fields::duration;
 use crate::rule::target::recorded_methods;
@@ -30,6 +30,21 @@ struct NewLane {
     port: u16,
     #[serde(default)]
     fix_port: u16,
+    #[serde(default)]
+    order_entry_port: u16,
+}
+
+impl NewLane {
+    fn wanted_fix_ports(&self) -> Result<WantedFixPorts, ApiError> {
+        match (self.fix_port, self.order_entry_port) {
+            (0, 0) => Ok(WantedFixPorts::Any),
+            (first, 0) => Ok(WantedFixPorts::ThreeFrom(first)),
+            (0, port) => Ok(WantedFixPorts::OrderEntry(port)),
+            _ => {
+                Err(invalid("`fixPort` includes the port for order entry: remove `orderEntryPort`"))
+            }
+        }
+    }
 }
 
 fn invalid(text: impl Into<String>) -> ApiError {
@@ -76,7 +91,8 @@ pub async fn handle_admin(
         ("POST", ["lanes"]) => {
             let lane: NewLane = serde_json::from_value(object()?.into())
                 .map_err(|error| invalid(format!("body: {error}")))?;
-            let added = faults.add_lane(&lane.name, (lane.port, lane.fix_port), lane.record).await;
+            let wanted_fix = lane.wanted_fix_ports()?;
+            let added = faults.add_lane(&lane.name, lane.port, wanted_fix, lane.record).await;
             let mut json = lane_json(&*added.map_err(invalid)?);
             if lane.record {
                 json["methods"] = json!(recorded_methods());

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use crate::connection::Connection;
 use crate::hits::HitFile;
-use crate::lane::{FixPort, LANES_MAX, Lane, Record};
+use crate::lane::{FixPort, LANES_MAX, Lane, Record, WantedFixPorts};
 use crate::latency::OrderLatency;
 use crate::rule::check::{VenueNames, check_name};
 use crate::rule::target::Target;
@@ -237,27 +237,26 @@ impl Faults {
         self.lanes().into_iter().find(|it| it.name == name)
     }
 
-    /// Opens a lane on loopback. Port 0 means any free port. `fix_port` is the first of those for FIX.
+    /// Opens a lane on loopback. Port 0 means any free port.
     pub(crate) async fn add_lane(
         self: &Arc<Faults>,
         name: &str,
-        (port, fix_port): (u16, u16),
+        port: u16,
+        wanted_fix: WantedFixPorts,
         records: bool,
     ) -> Result<Arc<Lane>, String> {
         check_name(name)?;
         let (serve, fix_kinds) =
             self.serve_lane.get().ok_or("the exchange is starting: try again")?;
-        if fix_port != 0 && fix_kinds.is_empty() {
+        if wanted_fix != WantedFixPorts::Any && fix_kinds.is_empty() {
             return Err(
-                "this gateway has no FIX port: set fix.order_entry, or remove `fixPort`".into()
+                "this gateway has no FIX port: set fix.order_entry, or remove `fixPort` and `orderEntryPort`".into()
             );
         }
         let (http, port) = listen(port).await?;
         let (mut fix, mut fix_ports) = (Vec::new(), Vec::new());
         for &kind in fix_kinds {
-            let port = if fix_port == 0 { Some(0) } else { fix_port.checked_add(kind as u16) };
-            let port = port.ok_or("FIX takes three ports in a row: use a `fixPort` up to 65533")?;
-            let (listener, port) = listen(port).await?;
+            let (listener, port) = listen(wanted_fix.port_of(kind)?).await?;
             fix.push(listener);
             fix_ports.push((kind, port));
         }

@@ -28,6 +28,28 @@ protocol::text_enum! {
     }
 }
 
+/// The FIX ports that a new lane must get.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WantedFixPorts {
+    Any,
+    ThreeFrom(u16),
+    /// The others may be any.
+    OrderEntry(u16),
+}
+
+impl WantedFixPorts {
+    /// Returns 0 for any free port.
+    pub(crate) fn port_of(self, kind: FixPort) -> Result<u16, &'static str> {
+        match self {
+            WantedFixPorts::ThreeFrom(first) => first
+                .checked_add(kind as u16)
+                .ok_or("FIX takes three ports in a row: use a `fixPort` up to 65533"),
+            WantedFixPorts::OrderEntry(port) if kind == FixPort::OrderEntry => Ok(port),
+            WantedFixPorts::OrderEntry(_) | WantedFixPorts::Any => Ok(0),
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Lane {
     pub(crate) name: String,

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { get } from 'node:https';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 
@@ -58,4 +58,15 @@ test('a FIX engine logs on without a password', async ({ exchange }) => {
   onTestFinished(() => void socket.destroy());
   socket.write(`${logon}10=${checksum}\x01`);
   expect(String(await once(socket, 'data'))).toContain('\x0135=A\x01');
+});
+
+test('a restart keeps the FIX port while the next port is in use', async ({ exchange }) => {
+  const { FIX_OE = '' } = exchange.environment;
+  const [host, port] = FIX_OE.split(':');
+  const neighbor = createServer().listen(Number(port) + 1, host);
+  onTestFinished(() => void neighbor.close());
+  // If this fails, another socket has the port, which serves as well.
+  await once(neighbor, 'listening').catch(() => {});
+  await exchange.restart();
+  expect(exchange.environment.FIX_OE).toBe(FIX_OE);
 });

@@ -1,5 +1,6 @@
 """Tests of the options `tls` and `itch`, and of the FIX port."""
 
+import contextlib
 import json
 import socket
 import ssl
@@ -60,3 +61,15 @@ def test_a_fix_engine_logs_on_without_a_password_also_after_a_restart():
                 connection.sendall(logon + b"10=%03d\x01" % (sum(logon) % 256))
                 assert b"\x0135=A\x01" in connection.recv(4096)
             server.restart()
+
+
+def test_a_restart_keeps_the_fix_port_while_the_next_port_is_in_use():
+    with Server() as server, server.exchange() as exchange, socket.socket() as neighbor:
+        address = exchange.environment["FIX_OE"]
+        host, port = address.split(":")
+        # If this fails, another socket has the port, which serves as well.
+        with contextlib.suppress(OSError):
+            neighbor.bind((host, int(port) + 1))
+        server.restart()
+        assert exchange.environment["FIX_OE"] == address
+        socket.create_connection((host, int(port)), timeout=30).close()

@@ -24,20 +24,20 @@ class Lane:
         self._name = name
         self._requests: deque[dict[str, Any]] = deque(maxlen=REQUESTS_KEPT)
         self._subscriptions = Subscriptions()
-        self._open(0, 0)
+        self._open({})
 
     def reopen(self) -> None:
         """Opens the same ports on a restarted exchange."""
         self.connection.close()
         port = urlsplit(self.http).port or 0
         try:
-            self._open(port, urlsplit(f"//{self.fix_order_entry}").port or 0)
+            self._open({"port": port, "orderEntryPort": urlsplit(f"//{self.fix_order_entry}").port or 0})
         except Refused:
-            # FIX also takes the two ports after that one, and they may be in use.
-            self._open(port, 0)
+            # Another program may have taken the FIX port. That must not fail a test that does not use FIX.
+            self._open({"port": port})
 
-    def _open(self, port: int, fix_port: int) -> None:
-        lane = {"name": self._name, "record": True, "port": port, "fixPort": fix_port}
+    def _open(self, ports: dict[str, int]) -> None:
+        lane = {"name": self._name, "record": True, **ports}
         opened = self._server._admin("POST", "lanes", lane)
         self.fix_order_entry: str | None = opened.get("fix", {}).get("orderEntry")
         self.http: str = opened["http"]

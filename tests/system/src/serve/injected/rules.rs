@@ -140,6 +140,8 @@ fn rules_and_lanes_have_limits_and_bad_ones_change_nothing() {
     assert!(error("PUT", "faults/more", &novelty).contains("64 rules"));
     assert!(error("POST", "lanes", &json!({ "name": "more" })).contains("64 lanes"));
     assert!(error("POST", "lanes", &json!({ "name": "l0" })).contains("exists"));
+    let both_ports = json!({ "name": "both", "fixPort": 9100, "orderEntryPort": 9100 });
+    assert!(error("POST", "lanes", &both_ports).contains("remove `orderEntryPort`"));
     assert!(error("PUT", "faults/%3Cb%3E", &novelty).contains("letters, digits"));
     assert!(
         error("PUT", "faults/r0", &json!({ "on": "*", "do": "novelty", "lane": "x" }))
