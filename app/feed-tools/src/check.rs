@@ -134,6 +134,7 @@ fn run_rounds(
     folder: &Path,
     is_stopped: impl Fn() -> bool,
 ) -> Result<()> {
+    let delay_max = Duration::from_millis(venues.settings.delay_max_ms);
     let began = Instant::now();
     for round in 1..=ROUNDS {
         while began.elapsed() < Duration::from_secs(seconds) * round / ROUNDS {
@@ -147,7 +148,7 @@ fn run_rounds(
         let file = folder.join(format!("fresh-{round}.gz"));
         follow(venues.options()?, Role::Fresh, findings, &file, &Signals::default())?;
         let has_timed_out = lock(&findings.books).iter().any(Comparison::is_in_round);
-        lock(&findings.books).iter_mut().for_each(Comparison::time_out);
+        lock(&findings.books).iter_mut().for_each(|book| book.time_out(delay_max));
         if has_timed_out && began.elapsed() >= Duration::from_secs(seconds) {
             break;
         }

@@ -179,7 +179,12 @@ def test_a_book_whose_updates_stop_after_a_comparison_is_unusable(binary, venue,
     assert status == 1 and "its updates have stopped" in lines[0], lines
 
 
-def test_a_stopped_book_is_unusable_even_if_the_fresh_snapshot_equals_it(binary, venue, tmp_path):
+@pytest.mark.parametrize(
+    ("quantities", "delay_max_ms", "verdict"), [(["5"], 2000, "its updates have stopped"), (["5", "6"], 60_000, "agrees")]
+)
+def test_a_book_that_equals_the_fresh_snapshot_must_get_the_next_updates_in_time(
+    binary, venue, tmp_path, quantities, delay_max_ms, verdict
+):
     def books():
         return [subscriber for subscriber in venue.subscribers if subscriber.channels]
 
@@ -191,11 +196,11 @@ def test_a_stopped_book_is_unusable_even_if_the_fresh_snapshot_equals_it(binary,
             venue.update({100: "4"})
             venue.update({100: "3"})
         until(lambda: len(books()) > 1, "the fresh snapshot")
-        venue.update({100: "5"})
-        venue.update({100: "6"})
+        for quantity in quantities:
+            venue.update({100: quantity})
 
-    status, lines, _ = check(binary, tmp_path, venue.urls, ["bitget"], miss_updates)
-    assert status == 1 and "its updates have stopped" in lines[0], lines
+    _, [line], _ = check(binary, tmp_path, venue.urls, ["bitget"], miss_updates, [f"--delay-max-ms={delay_max_ms}"])
+    assert verdict in line, line
 
 
 def test_a_late_book_is_unusable(binary, venue, tmp_path):

@@ -1,6 +1,7 @@
 //! The comparison of one followed book with fresh ones, and its verdict.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use feed::adapter::is_proof_of_wrong_book;
 use feed::decimal::write_count;
@@ -43,6 +44,7 @@ pub(super) enum Role {
 struct KeptBook {
     book: FeedBook,
     scales: (u8, u8),
+    received: Instant,
 }
 
 #[derive(Default)]
@@ -76,15 +78,15 @@ impl Comparison {
     }
 
     /// Ends a round in which the books never had the same update: the market is quiet, or the stream has stopped.
-    pub(super) fn time_out(&mut self) {
+    /// An update that is younger than `delay_max` may still be on its way to the followed feed.
+    pub(super) fn time_out(&mut self, delay_max: Duration) {
         let Some([mut followed, mut fresh]) = self.round.take() else { return };
         let Some((_, followed)) = followed.pop_last() else { return };
         let Some((_, oldest)) = fresh.pop_first() else { return };
         if followed.book.update >= oldest.book.update {
             return;
         }
-        // The newest update may still be on its way to the followed feed.
-        fresh.pop_last();
+        fresh.retain(|_, later| later.received.elapsed() > delay_max);
         // A book can return to an earlier state, so one equal book does not show that nothing was missed.
         let later_difference = fresh.values().find_map(|later| compare(&followed, later).err());
         match (compare(&followed, &oldest), later_difference) {
@@ -141,7 +143,10 @@ impl Comparison {
         let Some(round) = &mut self.round else { return };
         let Some(book) = source.book().filter(|book| book.update != 0) else { return };
         let kept = &mut round[role as usize];
-        kept.insert(book.update, KeptBook { book: book.clone(), scales: source.scales() });
+        kept.insert(
+            book.update,
+            KeptBook { book: book.clone(), scales: source.scales(), received: Instant::now() },
+        );
         if kept.len() > KEPT_UPDATES_MAX {
             kept.pop_first();
         }
