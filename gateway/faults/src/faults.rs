@@ -31,8 +31,7 @@ const SOCKET_NUMBERS_FROM: u64 = 1_000_000;
 #[derive(Debug)]
 pub struct LaneListeners {
     pub http: TcpListener,
-    /// In the order that [`Faults::serve_lanes_with`] was given.
-    pub fix: Vec<TcpListener>,
+    pub fix: Vec<(FixPort, TcpListener)>,
 }
 
 /// Serves a lane's ports until the receiver turns true. The number is the lane's.
@@ -248,6 +247,8 @@ impl Faults {
         check_name(name)?;
         let (serve, fix_kinds) =
             self.serve_lane.get().ok_or("the exchange is starting: try again")?;
+        let mut fix_kinds = fix_kinds.clone();
+        fix_kinds.retain(|kind| wanted_fix.includes(*kind));
         if wanted_fix != WantedFixPorts::Any && fix_kinds.is_empty() {
             return Err(
                 "this gateway has no FIX port: set fix.order_entry, or remove `fixPort` and `orderEntryPort`".into()
@@ -255,9 +256,9 @@ impl Faults {
         }
         let (http, port) = listen(port).await?;
         let (mut fix, mut fix_ports) = (Vec::new(), Vec::new());
-        for &kind in fix_kinds {
+        for kind in fix_kinds {
             let (listener, port) = listen(wanted_fix.port_of(kind)?).await?;
-            fix.push(listener);
+            fix.push((kind, listener));
             fix_ports.push((kind, port));
         }
         let mut lanes = self.lanes.lock();

@@ -33,19 +33,23 @@ protocol::text_enum! {
 pub(crate) enum WantedFixPorts {
     Any,
     ThreeFrom(u16),
-    /// The others may be any.
+    /// No other port is opened: a free one could be the old port of a lane that is reopened next.
     OrderEntry(u16),
 }
 
 impl WantedFixPorts {
+    pub(crate) fn includes(self, kind: FixPort) -> bool {
+        kind == FixPort::OrderEntry || !matches!(self, WantedFixPorts::OrderEntry(_))
+    }
+
     /// Returns 0 for any free port.
     pub(crate) fn port_of(self, kind: FixPort) -> Result<u16, &'static str> {
         match self {
             WantedFixPorts::ThreeFrom(first) => first
                 .checked_add(kind as u16)
                 .ok_or("FIX takes three ports in a row: use a `fixPort` up to 65533"),
-            WantedFixPorts::OrderEntry(port) if kind == FixPort::OrderEntry => Ok(port),
-            WantedFixPorts::OrderEntry(_) | WantedFixPorts::Any => Ok(0),
+            WantedFixPorts::OrderEntry(port) => Ok(port),
+            WantedFixPorts::Any => Ok(0),
         }
     }
 }

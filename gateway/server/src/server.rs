@@ -203,7 +203,8 @@ fn serve_lanes(
     let serve: ServeLane =
         Box::new(move |faults, LaneListeners { http, fix }, number, stopping| {
             let mut fix_tasks = JoinSet::new();
-            for (&role, listener) in roles.iter().zip(fix) {
+            for (kind, listener) in fix {
+                let Some(&role) = roles.iter().find(|role| role.port() == kind) else { continue };
                 let (api, port) = (Arc::clone(&api), lanes.open(listener, number));
                 fix_tasks.spawn(gateway_fix::accept(api, Some(Arc::clone(&faults)), role, port));
             }

@@ -73,3 +73,14 @@ def test_a_restart_keeps_the_fix_port_while_the_next_port_is_in_use():
         server.restart()
         assert exchange.environment["FIX_OE"] == address
         socket.create_connection((host, int(port)), timeout=30).close()
+
+
+def test_a_restart_opens_no_new_port_that_another_exchange_could_need():
+    def addresses():
+        return {address for lane in server.admin("GET", "lanes") for address in [lane["http"], *lane["fix"].values()]}
+
+    with Server() as server, server.exchange(), server.exchange():
+        before = addresses()
+        server.restart()
+        after = addresses()
+        assert len(after) >= 4 and after <= before

@@ -78,7 +78,7 @@
         record: { type: boolean }
         port: { type: integer, minimum: 0, maximum: 65535, description: "Default: any free port" }
         fixPort: { type: integer, minimum: 0, maximum: 65533, description: "The first of three ports for FIX. Default: any free ports" }
-        orderEntryPort: { type: integer, minimum: 0, maximum: 65535, description: "In place of fixPort: the port for FIX order entry alone" }
+        orderEntryPort: { type: integer, minimum: 0, maximum: 65535, description: "In place of fixPort: the port for FIX order entry. The other two are not opened" }
     Lane:
       type: object
       required: [name, http, ws, record]
