@@ -180,7 +180,8 @@ def test_a_book_whose_updates_stop_after_a_comparison_is_unusable(binary, venue,
 
 
 @pytest.mark.parametrize(
-    ("quantities", "delay_max_ms", "verdict"), [(["5"], 2000, "its updates have stopped"), (["5", "6"], 60_000, "agrees")]
+    ("quantities", "delay_max_ms", "verdict"),
+    [(["5"], 2000, "its updates have stopped"), (["5", "6"], 60_000, "agrees")],
 )
 def test_a_book_that_equals_the_fresh_snapshot_must_get_the_next_updates_in_time(
     binary, venue, tmp_path, quantities, delay_max_ms, verdict
